@@ -44,6 +44,9 @@ final class SegmentEntity {
 
   private static final int SEGMENTS_AT_ONCE = 4096;
 
+  /** What waits in memory holds up each sync of the same disk when it is written at last. */
+  private static final long WRITE_OUT_BYTES = 4 << 20;
+
   private record Forced(Optional<String> failure) implements ReplicaCommand.Local {}
 
   /** What this node has to do with the set. */
@@ -89,6 +92,9 @@ final class SegmentEntity {
 
   /** It goes when the sync under way has ended: the next one has to know how it did. */
   private boolean stopping;
+
+  /** Written since the last write-out began. */
+  private long waitingBytes;
 
   private SegmentEntity(
       ActorContext<ReplicaCommand> context,
@@ -275,6 +281,7 @@ final class SegmentEntity {
         membership.used();
         space.claim(r.lengthBytes());
         file().write(offset, task.payload().asByteBuffer());
+        writeOut(r.lengthBytes());
         task.answer().ok(MemorySegment.NULL, incarnation);
       } else {
         try (Arena arena = Arena.ofConfined()) {
@@ -291,6 +298,15 @@ final class SegmentEntity {
     }
   }
 
+  /** Of the whole segment: a copy is filled in the order of files, not in that of its blocks. */
+  private void writeOut(int writtenBytes) throws IOException {
+    waitingBytes += writtenBytes;
+    if (waitingBytes >= WRITE_OUT_BYTES) {
+      waitingBytes = 0;
+      file().beginWriteOut(0, file().sizeBytes());
+    }
+  }
+
   /**
    * One at a time, while writes go on: the kernel tells of a failure once, and whoever syncs beside
    * the one who is told must not take it for success.
@@ -299,6 +315,7 @@ final class SegmentEntity {
     if (!syncs.isEmpty() || next.isEmpty()) {
       return;
     }
+    waitingBytes = 0;
     syncs = next;
     next = new ArrayList<>();
     ActorRef<ReplicaCommand> self = context.getSelf();
