@@ -38,6 +38,14 @@ public final class Flush {
   /** A sync may take longer, and be answered all the same; a message may be lost. */
   private static final Duration ASK_AGAIN = Duration.ofSeconds(5);
 
+  /** Most syncs are answered by then. */
+  private static final Duration ASK_SET_FIRST = Duration.ofMillis(500);
+
+  private static final Duration ASK_SET_AGAIN = Duration.ofMillis(100);
+
+  /** Of the time waited so far: so much longer than a fail-over an fsync takes. */
+  private static final int PART_OF_WAIT = 16;
+
   private final ClusterPort cluster;
   private final Mrc mrc;
   private final Retry retry;
@@ -165,7 +173,19 @@ public final class Flush {
 
   private CompletionStage<Result<Synced>> sync(OsdId osd, FileId file, boolean soon) {
     return retry.untilOneIsAnswered(
-        ASK_AGAIN, () -> isThere.test(osd), left -> askSync(osd, file, soon, left));
+        waited -> askAgain(osd, waited),
+        () -> isThere.test(osd),
+        left -> askSync(osd, file, soon, left));
+  }
+
+  /** The master of a set that dies takes the question along, and the next one is there soon. */
+  private static Duration askAgain(OsdId osd, Duration waited) {
+    if (!osd.isSet()) {
+      return ASK_AGAIN;
+    }
+    Duration least = waited.compareTo(ASK_SET_FIRST) < 0 ? ASK_SET_FIRST : ASK_SET_AGAIN;
+    return Duration.ofNanos(
+        Math.clamp(waited.toNanos() / PART_OF_WAIT, least.toNanos(), ASK_AGAIN.toNanos()));
   }
 
   private CompletionStage<Result<Synced>> askSync(
@@ -181,7 +201,7 @@ public final class Flush {
   private CompletionStage<Result<Synced>> sync(OpenInode open, OsdId osd, boolean soon) {
     AtomicBoolean isFirst = new AtomicBoolean(isAt(open, osd));
     return retry.untilOneIsAnswered(
-        ASK_AGAIN,
+        waited -> askAgain(osd, waited),
         () -> isThere.test(osd),
         left -> {
           Supplier<CompletionStage<Result<Synced>>> still =

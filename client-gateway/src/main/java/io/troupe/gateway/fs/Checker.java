@@ -53,7 +53,7 @@ record Checker(
     OsdId osd = osds.getFirst();
     CompletionStage<Result<ReplicaExtents>> answer =
         retry.untilOneIsAnswered(
-            ASK_AGAIN,
+            waited -> ASK_AGAIN,
             () -> isThere.test(osd),
             left ->
                 cluster.askReplica(

@@ -12,6 +12,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * How long and how often what may succeed later is tried again: at intervals that double, as long
@@ -129,10 +130,11 @@ public record Retry(Timer timer, Duration limit, Duration longest) {
    * at intervals, and whichever is answered first counts. Who would give up the earlier ones may
    * never hear of somebody who needs longer than an interval each time.
    *
+   * @param interval until the next question, by how long ago the first one was asked
    * @param isThere whether whoever is asked was heard of just now
    */
   public <T> CompletionStage<Result<T>> untilOneIsAnswered(
-      Duration interval,
+      UnaryOperator<Duration> interval,
       BooleanSupplier isThere,
       Function<Duration, CompletionStage<Result<T>>> attempt) {
     CompletableFuture<Result<T>> done = new CompletableFuture<>();
@@ -141,7 +143,7 @@ public record Retry(Timer timer, Duration limit, Duration longest) {
   }
 
   private <T> void ask(
-      Duration interval,
+      UnaryOperator<Duration> interval,
       Function<Duration, CompletionStage<Result<T>>> attempt,
       Tries tries,
       CompletableFuture<Result<T>> done) {
@@ -154,7 +156,7 @@ public record Retry(Timer timer, Duration limit, Duration longest) {
           }
         };
     attempt(AWAY_OR_BUSY, () -> attempt.apply(tries.left()), again -> tries.again(next), done);
-    timer.after(interval, next);
+    timer.after(interval.apply(Duration.ofNanos(timer.nanos() - tries.begun)), next);
   }
 
   /** Repeats an attempt while it fails with EAGAIN; EIO where that does not end in time. */

@@ -13,18 +13,33 @@ import io.troupe.gateway.ports.ClusterPort;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 
 /** Over the object streams, to where the DIR's view says that an OSD listens. */
-public record StreamedIo(ClusterPort cluster, ObjectStreamClient streams) implements ObjectIo {
+public final class StreamedIo implements ObjectIo {
+  private final ClusterPort cluster;
+  private final ObjectStreamClient streams;
+
+  /** Members of sets that have left a request unanswered, and were not heard of since. */
+  private final Set<NodeId> silent = ConcurrentHashMap.newKeySet();
+
+  public StreamedIo(ClusterPort cluster, ObjectStreamClient streams) {
+    this.cluster = cluster;
+    this.streams = streams;
+  }
+
   @Override
   public CompletionStage<Result<Transfer>> transfer(
       OsdId osd, ObjectRequest request, MemorySegment memory, Duration patience) {
     Optional<NodeId> node = cluster.nodeOf(osd);
     Optional<ServiceStatus> status = node.flatMap(cluster.view()::service);
     Optional<StreamEndpoint> endpoint = status.flatMap(s -> s.record().stream());
-    if (endpoint.isEmpty() || !status.get().online()) {
+    if (endpoint.isEmpty()
+        || !status.get().online()
+        || (osd.isSet() && isSilent(node.get(), endpoint.get()))) {
       node.ifPresent(n -> cluster.refused(osd, n));
       return CompletableFuture.completedFuture(
           Result.failed(
@@ -43,6 +58,21 @@ public record StreamedIo(ClusterPort cluster, ObjectStreamClient streams) implem
         : master.ask(ofSet, patience);
   }
 
+  /**
+   * Nobody waits for a connection to such a member, which is made beside: another one may serve
+   * long before that has failed.
+   */
+  private boolean isSilent(NodeId member, StreamEndpoint endpoint) {
+    if (!silent.contains(member)) {
+      return false;
+    }
+    if (streams.hears(endpoint)) {
+      silent.remove(member);
+      return false;
+    }
+    return true;
+  }
+
   private CompletionStage<Result<Transfer>> ofSet(
       OsdId osd,
       NodeId node,
@@ -56,6 +86,9 @@ public record StreamedIo(ClusterPort cluster, ObjectStreamClient streams) implem
         result -> {
           Errno errno = result instanceof Result.Failed<Transfer> f ? f.errno() : null;
           cluster.asked(osd, node, errno == Errno.EREMCHG);
+          if (errno == Errno.ETIMEDOUT) {
+            silent.add(node);
+          }
           // An OSD of an earlier version says EBUSY where it does not serve.
           if (errno == Errno.EREMCHG || errno == Errno.EBUSY || errno == Errno.ETIMEDOUT) {
             cluster.refused(osd, node);

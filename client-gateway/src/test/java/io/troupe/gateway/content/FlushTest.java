@@ -275,6 +275,41 @@ final class FlushTest {
     assertThat(synced(Duration.ofSeconds(7), losesFirst, false)).isEqualTo(Result.ok(Done.DONE));
   }
 
+  /** Its master has died with the first question, and another one serves after three seconds. */
+  @Test
+  void aSetIsAskedAgainAsSoonAsAnotherMasterMayServe() {
+    SimTimer timer = new SimTimer(0);
+    List<Duration> asked = new ArrayList<>();
+    NoCluster set =
+        new NoCluster() {
+          @Override
+          @SuppressWarnings("unchecked") // of a Sync
+          public <T> CompletionStage<Result<T>> askReplica(
+              OsdId osd, FileId file, Function<ActorRef<Result<T>>, ReplicaCommand> command) {
+            asked.add(Duration.ofNanos(timer.nanos()));
+            return asked.getLast().minus(asked.getFirst()).toSeconds() < 3
+                ? new CompletableFuture<>()
+                : CompletableFuture.completedFuture((Result<T>) Result.ok(new Synced(5, BOOT)));
+          }
+        };
+    Retry retry = new Retry(timer, Duration.ofSeconds(30));
+    Flush ofSet = flush(set, retry, MetadataDurability.ALWAYS, osd -> true);
+    var location = new ReplicaLocation(new StripingPolicy(4096, 1), List.of(OsdId.ofSet(1)));
+    open =
+        ofSet.opened(
+            open.file(),
+            new FileDescription(
+                ATTRIBUTES, Optional.of(new XLocSet(1, List.of(location))), Optional.empty()));
+    write(OsdId.ofSet(1), 5);
+
+    var synced = ofSet.of(open, Flushing.CLOSE).toCompletableFuture();
+    timer.run();
+
+    assertThat(synced).isCompletedWithValue(Result.ok(Done.DONE));
+    assertThat(asked.getLast().minus(asked.getFirst())).isLessThan(Duration.ofMillis(3250));
+    assertThat(asked).hasSizeLessThan(25);
+  }
+
   /** Each question is given up after half a minute, and asked again before. */
   @Test
   void whereTheOsdIsThereItsDiskMayStandStill() {

@@ -7,6 +7,7 @@ import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -18,14 +19,20 @@ import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
 import io.troupe.actors.stream.StreamSettings;
+import io.troupe.actors.stream.Transfer;
 import io.troupe.gateway.ports.NoCluster;
 import java.lang.foreign.MemorySegment;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -60,39 +67,69 @@ final class StreamedIoTest {
             ObjectStreamServer.start(
                 SETTINGS, "127.0.0.1", (request, payload, to) -> to.failed(answer, "no"));
         ObjectStreamClient client = ObjectStreamClient.startBesideServers(SETTINGS)) {
-      ServiceRecord osd =
-          new ServiceRecord(NODE, List.of(Role.OSD), "h:1", Optional.of(server.endpoint()), 1, 1);
       NoCluster cluster =
-          new NoCluster() {
-            @Override
-            public DirectoryView view() {
-              return new DirectoryView(
-                  ViewVersion.NONE, List.of(new ServiceStatus(osd, true, 0)), List.of());
-            }
-
-            @Override
-            public Optional<NodeId> nodeOf(OsdId id) {
-              return Optional.of(NODE);
-            }
-
+          new OneMember(server.endpoint()) {
             @Override
             public void asked(OsdId id, NodeId node, boolean hasRefused) {
               told.add(hasRefused);
             }
           };
 
-      var done =
-          new StreamedIo(cluster, client)
-              .transfer(
-                  SET,
-                  new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 0, 0, 1, 0, 1),
-                  MemorySegment.ofArray(new byte[1]),
-                  Duration.ofSeconds(5));
+      var done = write(new StreamedIo(cluster, client), Duration.ofSeconds(5));
 
-      assertThat(done.toCompletableFuture().get(20, TimeUnit.SECONDS))
+      assertThat(done.get(20, TimeUnit.SECONDS))
           .isInstanceOfSatisfying(
               Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(answer));
     }
     assertThat(told).containsExactly(refused);
+  }
+
+  /** A client from outside tries the members in turn, and comes to the dead one again and again. */
+  @Test
+  void aMemberThatWasSilentIsNotWaitedForAgain() throws Exception {
+    try (DatagramSocket deaf = new DatagramSocket(0, InetAddress.getLoopbackAddress());
+        ObjectStreamClient client = ObjectStreamClient.start(SETTINGS)) {
+      var endpoint = new StreamEndpoint("another", "/none", "127.0.0.1:" + deaf.getLocalPort());
+      List<NodeId> passedOver = new CopyOnWriteArrayList<>();
+      StreamedIo io =
+          new StreamedIo(
+              new OneMember(endpoint) {
+                @Override
+                public void refused(OsdId osd, NodeId by) {
+                  passedOver.add(by);
+                }
+              },
+              client);
+      assertThat(write(io, Duration.ofMillis(100)).get(20, TimeUnit.SECONDS))
+          .isInstanceOf(Result.Failed.class);
+
+      assertThat(write(io, Duration.ofSeconds(30))).isDone();
+      assertThat(passedOver).containsExactly(NODE, NODE);
+    }
+  }
+
+  private static CompletableFuture<Result<Transfer>> write(StreamedIo io, Duration patience) {
+    var request = new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 0, 0, 1, 0, 1);
+    return io.transfer(SET, request, MemorySegment.ofArray(new byte[1]), patience)
+        .toCompletableFuture();
+  }
+
+  private static class OneMember extends NoCluster {
+    private final ServiceRecord osd;
+
+    OneMember(StreamEndpoint at) {
+      this.osd = new ServiceRecord(NODE, List.of(Role.OSD), "h:1", Optional.of(at), 1, 1);
+    }
+
+    @Override
+    public DirectoryView view() {
+      return new DirectoryView(
+          ViewVersion.NONE, List.of(new ServiceStatus(osd, true, 0)), List.of());
+    }
+
+    @Override
+    public Optional<NodeId> nodeOf(OsdId id) {
+      return Optional.of(NODE);
+    }
   }
 }
