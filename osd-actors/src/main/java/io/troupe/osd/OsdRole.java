@@ -10,6 +10,7 @@ import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
 import io.troupe.actors.stream.Referral;
 import io.troupe.actors.stream.StreamSettings;
+import io.troupe.lsm.Store;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.osd.move.ClusterMrcs;
 import io.troupe.osd.move.Emptying;
@@ -17,6 +18,7 @@ import io.troupe.osd.names.DamagedFiles;
 import io.troupe.osd.replica.Elsewhere;
 import io.troupe.osd.replica.ObjectTask;
 import io.troupe.osd.replica.ReplicaEntity;
+import io.troupe.osd.set.HealingPace;
 import io.troupe.osd.set.OsdSets;
 import io.troupe.osd.set.ReadSharing;
 import io.troupe.osd.store.ObjectStore;
@@ -36,6 +38,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -72,6 +75,7 @@ public final class OsdRole implements AutoCloseable {
   private final DamagedFiles damaged = new DamagedFiles();
   private final ReadSharing sharing;
   private final long openedAt = System.nanoTime();
+  private final LongAdder clientRequests = new LongAdder();
   private final AtomicBoolean closed = new AtomicBoolean();
   private @Nullable ObjectStreamServer server;
   private volatile @Nullable OsdSets sets;
@@ -179,7 +183,8 @@ public final class OsdRole implements AutoCloseable {
             settings,
             system.dispatchers().lookup(DispatcherSelector.blocking()),
             scrubber,
-            sharing);
+            sharing,
+            healingPace());
     if (!store.hasLost() && LsmStores.get(system).store().losses("").isEmpty()) {
       all.removeLeft();
     }
@@ -191,6 +196,16 @@ public final class OsdRole implements AutoCloseable {
             .onFailure(SupervisorStrategy.resume()),
         "osd-sets",
         DispatcherSelector.fromConfig(DISPATCHER));
+  }
+
+  /** Of what clients write by way of other OSDs this one sees the commits. */
+  private HealingPace healingPace() {
+    Store records = LsmStores.get(system).store();
+    return new HealingPace(
+        settings.healBytesPerSecond(),
+        settings.healSharePercent(),
+        () -> clientRequests.sum() + records.stats().commits(),
+        System.nanoTime());
   }
 
   /** Begins to take object requests in; they go to the Replica entities. */
@@ -215,6 +230,9 @@ public final class OsdRole implements AutoCloseable {
               if (request.kind() == ObjectRequest.Kind.READ
                   && request.lengthBytes() >= Referral.LEAST_BYTES) {
                 sharing.asked(request.lengthBytes(), System.nanoTime());
+              }
+              if (!OsdSets.isSegment(request.file()) || request.referral().isPresent()) {
+                clientRequests.increment();
               }
               entities.tellHere(
                   request.set() == 0 ? osd : OsdId.ofSet(request.set()),

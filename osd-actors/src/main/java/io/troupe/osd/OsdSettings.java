@@ -16,6 +16,8 @@ import java.time.Duration;
  * @param scrubInterval in which everything is read once; zero: never
  * @param sharesReads whether readers of what several OSDs have are sent to others than the one that
  *     serves it
+ * @param healBytesPerSecond at most, of what it copies to members that lack something
+ * @param healSharePercent of the time that this takes while clients use the OSD
  */
 public record OsdSettings(
     long segmentBytes,
@@ -27,12 +29,23 @@ public record OsdSettings(
     int maxActive,
     Duration leaseDuration,
     Duration scrubInterval,
-    boolean sharesReads) {
+    boolean sharesReads,
+    long healBytesPerSecond,
+    int healSharePercent) {
   private static final Duration MIN_SCRUB_INTERVAL = Duration.ofSeconds(10);
+  private static final long MIN_HEAL_BYTES = 1 << 20;
   private static final long MIN_SEGMENT_BYTES = 1 << 20;
   private static final long MIN_BLOCK_MAP_CACHE_BYTES = 1 << 20;
 
   public OsdSettings {
+    if (healBytesPerSecond < MIN_HEAL_BYTES) {
+      throw new IllegalArgumentException(
+          "troupe.osd.heal-speed must be at least 1MiB, not " + healBytesPerSecond + " bytes");
+    }
+    if (healSharePercent < 1 || healSharePercent > 100) {
+      throw new IllegalArgumentException(
+          "troupe.osd.heal-share must be from 1 to 100, not " + healSharePercent);
+    }
     if (scrubInterval.isNegative()
         || (!scrubInterval.isZero() && scrubInterval.compareTo(MIN_SCRUB_INTERVAL) < 0)) {
       throw new IllegalArgumentException(
@@ -71,7 +84,9 @@ public record OsdSettings(
         maxActive,
         leaseDuration,
         Duration.ZERO,
-        true);
+        true,
+        Long.MAX_VALUE,
+        100);
   }
 
   /** Reads {@code troupe.osd}. */
@@ -86,7 +101,9 @@ public record OsdSettings(
         c.getInt("max-active"),
         c.getDuration("lease-duration"),
         c.getDuration("scrub-interval"),
-        c.getBoolean("share-reads"));
+        c.getBoolean("share-reads"),
+        c.getBytes("heal-speed"),
+        c.getInt("heal-share"));
   }
 
   /** The same with another number of those. */
@@ -101,6 +118,8 @@ public record OsdSettings(
         maxActive,
         leaseDuration,
         scrubInterval,
-        sharesReads);
+        sharesReads,
+        healBytesPerSecond,
+        healSharePercent);
   }
 }

@@ -19,15 +19,13 @@ import java.util.function.Consumer;
  * the others, too, and is durable when a majority has it. Thread-safe.
  */
 public final class CopiedDisk implements BlockDisk {
-  /** On their way to others: two of them slow ones, and one that is not. */
-  private static final int BUFFERS = 3 * Lanes.WRITES;
+  /** On their way to others: two of them slow ones, one that is not, and who is filled. */
+  private static final int BUFFERS = 3 * Lanes.WRITES + OtherBlocks.WINDOW;
 
   /** Longer than a member rests that did not answer, see {@link StreamCopies}. */
   private static final int PAUSES = 12;
 
   private static final int ATTEMPTS = 20;
-
-  private static final long BLOCKS_AT_ONCE = Filling.BYTES_AT_ONCE / CopiedFile.BLOCK;
 
   private static final int RANGES_AT_ONCE = 10_000;
 
@@ -53,6 +51,8 @@ public final class CopiedDisk implements BlockDisk {
   private final Duration pause;
   private final BooleanSupplier serves;
   private final Consumer<IOException> fails;
+  private volatile HealingPace pace = HealingPace.unbounded();
+  private volatile boolean hurries;
   private volatile long waitsFrom = System.nanoTime();
 
   /** What the store writes down beside its segments; all members know it. */
@@ -143,9 +143,10 @@ public final class CopiedDisk implements BlockDisk {
    * @return whether the member has all of it
    */
   boolean copyOwn(NodeId member, Ranges locations, BooleanSupplier goesOn) throws IOException {
-    OtherBlocks there = new OtherBlocks(copies, member, 1, pause, goesOn);
-    new OwnBlocks(own).copy(locations, goesOn, there);
-    return goesOn.getAsBoolean() && there.sync();
+    try (OtherBlocks there = new OtherBlocks(copies, buffers, member, 1, pause, goesOn)) {
+      new OwnBlocks(own).copy(locations, goesOn, there);
+      return goesOn.getAsBoolean() && there.sync();
+    }
   }
 
   /**
@@ -156,27 +157,46 @@ public final class CopiedDisk implements BlockDisk {
    */
   boolean fill(NodeId member, Ranges locations, BooleanSupplier goesOn) throws IOException {
     OwnBlocks blocks = new OwnBlocks(own);
-    OtherBlocks there = patient(member, goesOn);
     Ranges left = new Ranges();
     left.addAll(locations);
     long begun = System.nanoTime();
-    while (!left.isEmpty()
-        && goesOn.getAsBoolean()
-        && System.nanoTime() - begun < Filling.LIMIT.toNanos()) {
-      Ranges some = left.first(RANGES_AT_ONCE, BLOCKS_AT_ONCE);
-      blocks.copy(some, goesOn, there);
-      if (!goesOn.getAsBoolean() || !there.sync()) {
-        return false;
+    try (Filling.Copy there = patient(member, goesOn)) {
+      while (!left.isEmpty()
+          && goesOn.getAsBoolean()
+          && System.nanoTime() - begun < Filling.LIMIT.toNanos()) {
+        Ranges some = left.first(RANGES_AT_ONCE, blocksAtOnce());
+        blocks.copy(some, goesOn, there);
+        if (!goesOn.getAsBoolean() || !there.sync()) {
+          return false;
+        }
+        coverage.has(member, some);
+        left.removeAll(some);
       }
-      coverage.has(member, some);
-      left.removeAll(some);
     }
     return left.isEmpty();
   }
 
+  /** A burst: at a slow pace more would keep the other members waiting for their turn. */
+  private long blocksAtOnce() {
+    return Math.ceilDiv(pace.burstBytes(System.nanoTime()), CopiedFile.BLOCK);
+  }
+
   /** Tries for some seconds, since who is asked may just have been started anew. */
-  OtherBlocks patient(NodeId member, BooleanSupplier goesOn) {
-    return new OtherBlocks(copies, member, ATTEMPTS, pause.multipliedBy(PAUSES), goesOn);
+  Filling.Copy patient(NodeId member, BooleanSupplier goesOn) {
+    return new PacedCopy(
+        new OtherBlocks(copies, buffers, member, ATTEMPTS, pause.multipliedBy(PAUSES), goesOn),
+        pace,
+        () -> !hurries && goesOn.getAsBoolean());
+  }
+
+  /** From now on members are filled at that pace. */
+  void healAt(HealingPace pace) {
+    this.pace = pace;
+  }
+
+  /** From now on as fast as can be: clients wait for the end. */
+  void hurry() {
+    hurries = true;
   }
 
   /** Waits for all who are to stay; where one is slow not each time. */

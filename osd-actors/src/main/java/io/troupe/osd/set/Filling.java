@@ -23,9 +23,13 @@ final class Filling {
   static final long BYTES_AT_ONCE = 256L << 20;
 
   /** Where the blocks go. */
-  interface Copy extends StoredBlocks.Target {
+  interface Copy extends StoredBlocks.Target, AutoCloseable {
     /** Whether all that it took since the last sync is durable. */
     boolean sync() throws IOException;
+
+    /** What was not synced may be there or not. */
+    @Override
+    default void close() {}
   }
 
   private final StoredBlocks blocks;
@@ -93,12 +97,19 @@ final class Filling {
   /**
    * Goes on for some seconds.
    *
+   * @param copy is closed in the end
    * @param goesOn asked before each object
    * @return where the blocks lie that it has given
    * @throws CopyAwayException if nothing is left but what a copy may have that is away
    * @throws IOException if nothing of that counts
    */
   Ranges go(Copy copy, BooleanSupplier goesOn) throws IOException {
+    try (copy) {
+      return give(copy, goesOn);
+    }
+  }
+
+  private Ranges give(Copy copy, BooleanSupplier goesOn) throws IOException {
     long begun = System.nanoTime();
     long[] bytes = {0};
     BooleanSupplier hasTime =

@@ -97,6 +97,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
 
   private final Scrubber scrubber;
   private final ReadSharing sharing;
+  private final HealingPace pace;
 
   /** Of the copies that this process keeps for others. */
   private final AtomicLong incarnation = new AtomicLong(ThreadLocalRandom.current().nextLong());
@@ -144,7 +145,8 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
       OsdSettings settings,
       Executor blocking,
       Scrubber scrubber,
-      ReadSharing sharing) {
+      ReadSharing sharing,
+      HealingPace pace) {
     this.directory = directory;
     this.self = registry.self();
     this.records = records;
@@ -156,6 +158,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
     this.blocking = blocking;
     this.scrubber = scrubber;
     this.sharing = sharing;
+    this.pace = pace;
   }
 
   /**
@@ -499,7 +502,8 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
               (file, message) -> entities.tellHere(OsdId.ofSet(set), file, message),
               why -> failed(set, why),
               () -> blocking.execute(() -> locked(set, () -> over(set))),
-              scrubber);
+              scrubber,
+              pace);
       serving.tellRanksWhen(() -> registry.view().protocol() >= Protocol.REWRITES);
       served.put(set, serving);
       LOG.info("set={} epoch={} event=serves", set, serving.tenure().epoch().number());

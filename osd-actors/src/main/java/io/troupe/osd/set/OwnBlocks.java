@@ -26,11 +26,11 @@ final class OwnBlocks {
    *
    * @param goesOn asked before each MiB
    */
-  void copy(Ranges locations, BooleanSupplier goesOn, OtherBlocks there) throws IOException {
+  void copy(Ranges locations, BooleanSupplier goesOn, Filling.Copy there) throws IOException {
     locations.forEach((from, below) -> copy(from, below, goesOn, there));
   }
 
-  private void copy(long from, long below, BooleanSupplier goesOn, OtherBlocks there)
+  private void copy(long from, long below, BooleanSupplier goesOn, Filling.Copy there)
       throws IOException {
     int segment = (int) (from >>> 32);
     if (!own.list().contains(segment)) {
@@ -47,7 +47,7 @@ final class OwnBlocks {
     }
   }
 
-  private static void copyContent(int segment, long at, MemorySegment bytes, OtherBlocks there)
+  private static void copyContent(int segment, long at, MemorySegment bytes, Filling.Copy there)
       throws IOException {
     MemorySegment zeros = MemorySegment.ofArray(new byte[BLOCK]);
     long end = bytes.byteSize();

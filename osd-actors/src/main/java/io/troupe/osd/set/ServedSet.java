@@ -109,7 +109,8 @@ final class ServedSet {
       BiConsumer<FileId, ReplicaCommand.Local> entities,
       Consumer<IOException> fails,
       Runnable over,
-      Scrubber scrubber)
+      Scrubber scrubber,
+      HealingPace pace)
       throws IOException {
     this.set = set;
     this.over = over;
@@ -120,6 +121,7 @@ final class ServedSet {
     this.notes = new SetNotes(all);
     CopiedDisk copied = new CopiedDisk(disk, copies, notes, PAUSE, () -> !tenure.isOver(), fails);
     this.disk = copied;
+    copied.healAt(pace);
     try {
       notes.write(SERVER, Optional.of(own));
       this.store = ObjectStore.open(OsdId.ofSet(set), all, copied, sizes);
@@ -314,6 +316,7 @@ final class ServedSet {
       LOG.info("set={} event=closed unbroken={}", set, unbroken);
       if (next.isPresent() && !keeper.isAlive()) {
         isHandingOver = true;
+        disk.hurry();
         refill.complete(next.get(), HAND_OVER_LIMIT);
       }
     } catch (InterruptedException e) {

@@ -22,11 +22,6 @@ public final class Scrubber implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Scrubber.class);
   private static final Duration CLOSE_LIMIT = Duration.ofSeconds(2);
 
-  /** Then others use the disk. */
-  private static final long BUSY_PER_SECOND = 5;
-
-  private static final long LOOK_MILLIS = 1000;
-
   /**
    * What it has found since the start of the process.
    *
@@ -49,12 +44,9 @@ public final class Scrubber implements AutoCloseable {
   /** Of the node's disk, by others than its own stores. */
   private final LongAdder uses = new LongAdder();
 
+  private final Use use;
   private final Thread thread;
   private boolean closed;
-
-  private long lookedAt;
-  private long usesBefore;
-  private boolean busy;
 
   /**
    * Begins.
@@ -66,7 +58,7 @@ public final class Scrubber implements AutoCloseable {
     this.interval = interval;
     this.clock = clock;
     this.damaged = damaged;
-    this.lookedAt = clock.millis();
+    this.use = new Use(this::uses, clock.millis());
     this.thread = Thread.ofPlatform().name("osd-scrub").daemon().start(this::work);
   }
 
@@ -118,7 +110,7 @@ public final class Scrubber implements AutoCloseable {
 
   private Duration step() {
     Duration rest = ScrubCore.LONGEST_REST;
-    boolean isBusy = isBusy(clock.millis());
+    boolean isBusy = use.isBusy(clock.millis());
     for (ObjectStore store : List.copyOf(scrubs.keySet())) {
       Scrub scrub = scrubs.get(store);
       if (scrub != null) {
@@ -128,16 +120,8 @@ public final class Scrubber implements AutoCloseable {
     return rest;
   }
 
-  /** As it was in the last second. */
-  private boolean isBusy(long now) {
-    long millis = now - lookedAt;
-    if (millis < 0 || millis >= LOOK_MILLIS) {
-      long all = uses.sum() + scrubs.keySet().stream().mapToLong(ObjectStore::uses).sum();
-      busy = (all - usesBefore) * 1000 >= BUSY_PER_SECOND * Math.abs(millis);
-      usesBefore = all;
-      lookedAt = now;
-    }
-    return busy;
+  private long uses() {
+    return uses.sum() + scrubs.keySet().stream().mapToLong(ObjectStore::uses).sum();
   }
 
   private Duration step(ObjectStore store, Scrub scrub, boolean isBusy) {

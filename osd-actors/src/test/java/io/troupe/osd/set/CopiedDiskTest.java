@@ -153,6 +153,35 @@ class CopiedDiskTest {
   }
 
   @Test
+  void fillsWithSeveralWritesOnTheirWay() throws IOException {
+    others.answers = new CompletableFuture<>();
+
+    try (Filling.Copy there = disk.patient(B, () -> true)) {
+      for (int i = 0; i < OtherBlocks.WINDOW; i++) {
+        there.take(1, (long) i * BLOCK, MemorySegment.ofArray(new byte[BLOCK]));
+      }
+      assertThat(others.writes.get(B)).hasSize(OtherBlocks.WINDOW);
+      others.answers.complete(1L);
+
+      assertThat(there.sync()).isTrue();
+    }
+  }
+
+  /** Writers of the set would wait for it for ever. */
+  @Test
+  void aFillingThatIsGivenUpKeepsNoMemory() throws IOException {
+    for (int i = 0; i < 100; i++) {
+      others.answers = new CompletableFuture<>();
+      try (Filling.Copy there = disk.patient(B, () -> true)) {
+        there.take(1, 0, MemorySegment.ofArray(new byte[BLOCK]));
+      }
+      others.answers.completeExceptionally(new IOException("no answer"));
+    }
+
+    assertThat(disk.buffers().spare()).isPresent();
+  }
+
+  @Test
   void goesOnWithAMemberThatWasSilentForAMoment() throws IOException {
     byte[] bytes = new byte[BLOCK];
     bytes[0] = 1;
