@@ -221,7 +221,11 @@ public final class FuseMount implements AutoCloseable {
           LOG.error("not all could be made durable at unmount: {} {}", errno, detail);
         }
       }
-    } catch (ExecutionException | CompletionException | TimeoutException e) {
+    } catch (TimeoutException e) {
+      LOG.error(
+          "not all could be made durable at unmount: no answer within {} s; are all nodes there?",
+          settings.unmountTimeout().toSeconds());
+    } catch (ExecutionException | CompletionException e) {
       LOG.error("not all could be made durable at unmount", e);
     }
   }
