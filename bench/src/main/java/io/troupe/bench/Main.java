@@ -1,5 +1,6 @@
 package io.troupe.bench;
 
+import io.troupe.bench.copies.CopiesBench;
 import io.troupe.bench.engine.CommitBench;
 import io.troupe.bench.engine.LookupBench;
 import io.troupe.bench.engines.EnginesBench;
@@ -31,6 +32,7 @@ import picocli.CommandLine.Command;
       ReplicasBench.class,
       LeasesBench.class,
       MountBench.class,
+      CopiesBench.class,
       FaultsBench.class
     })
 public final class Main implements Runnable {

@@ -1,26 +1,22 @@
-package io.troupe.bench.faults;
+package io.troupe.bench.cluster;
 
 import io.troupe.bench.report.WrongResult;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/**
- * Three nodes that keep metadata and the directory, OSDs, and gateways with a mount each; every one
- * a process on a host of its own.
- */
-final class Cluster implements AutoCloseable {
-  private static final String VOLUME = "safe";
-  private static final int PORT = 2551;
-  private static final int METADATA = 3;
+/** Nodes that keep metadata and the directory, four OSDs, and mounts; every one a process. */
+public final class Cluster implements AutoCloseable {
+  private static final int FIRST_PORT = 2551;
   private static final int OSDS = 4;
-  private static final int GATEWAYS = 2;
   private static final long HEALS_SECONDS = 300;
 
   /** What {@code troupe check} says of copies that were not equal. */
@@ -31,6 +27,16 @@ final class Cluster implements AutoCloseable {
   private static final Pattern SERVES_DIRECTORY =
       Pattern.compile("epoch=(\\d+) event=directory-serves");
 
+  /** How the processes are laid out. */
+  public enum Layout {
+    /** Three nodes with metadata; each process has a host of its own, and may end soon. */
+    FOR_FAULTS,
+    /** One with metadata; all are on one host. */
+    FOR_SPEED
+  }
+
+  private final Layout layout;
+  private final Map<String, Network.Host> hosts = new HashMap<>();
   private final Path place;
   private final Starter starter;
   private final Network network;
@@ -40,8 +46,10 @@ final class Cluster implements AutoCloseable {
   private final List<Node> gateways = new ArrayList<>();
   private final List<Path> mounts = new ArrayList<>();
   private final List<String> seeds = new ArrayList<>();
+  private int nextPort = FIRST_PORT;
 
-  private Cluster(Path place, Starter starter, Network network, Sweeper sweeper) {
+  private Cluster(Layout layout, Path place, Starter starter, Network network, Sweeper sweeper) {
+    this.layout = layout;
     this.place = place;
     this.starter = starter;
     this.network = network;
@@ -49,17 +57,18 @@ final class Cluster implements AutoCloseable {
   }
 
   /**
-   * Starts all of it, with one volume.
+   * Starts the nodes.
    *
    * @param place an empty directory for data, logs and mounts
    * @throws IllegalStateException where this machine does not allow it, or a process does not start
    */
-  static Cluster start(Path place) throws IOException, InterruptedException {
+  public static Cluster start(Layout layout, Path place) throws IOException, InterruptedException {
     String prefix = "troupe-" + ProcessHandle.current().pid() + "-";
     Sweeper sweeper = Sweeper.begin(prefix, place);
     Starter starter = Starter.begin();
     try {
-      Cluster cluster = new Cluster(place, starter, Network.create(starter, prefix), sweeper);
+      Cluster cluster =
+          new Cluster(layout, place, starter, Network.create(starter, prefix), sweeper);
       cluster.begin();
       return cluster;
     } catch (IOException | InterruptedException | RuntimeException e) {
@@ -70,54 +79,88 @@ final class Cluster implements AutoCloseable {
   }
 
   private void begin() throws IOException, InterruptedException {
-    List<Network.Host> hosts = new ArrayList<>();
-    for (int i = 0; i < METADATA; i++) {
-      Network.Host host = network.add("meta" + i);
-      hosts.add(host);
-      seeds.add(host.address() + ":" + PORT);
+    int keepers = layout == Layout.FOR_FAULTS ? 3 : 1;
+    for (int i = 0; i < keepers; i++) {
+      seeds.add(host("meta" + i).address() + ":" + (FIRST_PORT + i));
     }
-    for (int i = 0; i < METADATA; i++) {
-      metadata.add(node("meta" + i, hosts.get(i), "dir,mrc", List.of()));
+    for (int i = 0; i < keepers; i++) {
+      metadata.add(node("meta" + i, "dir,mrc", List.of()));
     }
     for (int i = 0; i < OSDS; i++) {
-      osds.add(node("osd" + i, network.add("osd" + i), "osd", List.of()));
+      osds.add(node("osd" + i, "osd", List.of()));
     }
     start(metadata);
     start(osds);
-    makeVolume();
-    for (int i = 0; i < GATEWAYS; i++) {
-      Path mount = Files.createDirectory(place.resolve("mount" + i));
-      mounts.add(mount);
-      List<String> more = List.of("--mount", VOLUME + "=" + mount);
-      gateways.add(node("gateway" + i, network.add("gateway" + i), "gateway", more));
+  }
+
+  private Network.Host host(String process) throws IOException {
+    String name = layout == Layout.FOR_FAULTS ? process : "host";
+    Network.Host host = hosts.get(name);
+    if (host == null) {
+      host = network.add(name);
+      hosts.put(name, host);
     }
-    start(gateways);
+    return host;
   }
 
-  private Node node(String name, Network.Host host, String roles, List<String> more) {
-    List<String> arguments = new ArrayList<>(List.of("node", "-Dtroupe.directory.replicas=3"));
-    arguments.add("-Dtroupe.osd.replace-after=30s");
+  private Node node(String name, String roles, List<String> more) throws IOException {
+    List<String> words = Program.words(layout == Layout.FOR_FAULTS);
+    words.addAll(List.of("node", "-Dtroupe.directory.replicas=" + seeds.size()));
+    if (layout == Layout.FOR_FAULTS) {
+      words.add("-Dtroupe.osd.replace-after=30s");
+    }
     // All start at a time, maybe on a machine that has other things to do.
-    arguments.add("-Dtroupe.node.join-timeout=5m");
-    arguments.addAll(List.of("--roles", roles, "--data", place.resolve(name).toString()));
-    arguments.addAll(List.of("--host", host.address(), "--port", Integer.toString(PORT)));
-    seeds.forEach(seed -> arguments.addAll(List.of("--seed", seed)));
-    arguments.addAll(more);
-    return new Node(starter, name, host, place, arguments);
+    words.add("-Dtroupe.node.join-timeout=5m");
+    words.addAll(List.of("--roles", roles, "--data", place.resolve(name).toString()));
+    int port = nextPort++;
+    words.addAll(List.of("--host", host(name).address(), "--port", Integer.toString(port)));
+    seeds.forEach(seed -> words.addAll(List.of("--seed", seed)));
+    words.addAll(more);
+    return new Node(starter, name, host(name), port, place, words);
   }
 
-  private void makeVolume() throws IOException {
-    run("mkvol", VOLUME, "--width", "2", "--replicas", "3", "--metadata-replicas", "3");
+  /** A process outside of the cluster. */
+  private Node client(String name, Network.Host host, boolean isShortLived, List<String> verb) {
+    List<String> words = Program.words(isShortLived);
+    words.addAll(verb);
+    words.addAll(List.of("--node", String.join(",", seeds)));
+    words.add("-Dtroupe.gateway.client-host=" + host.address());
+    return new Node(starter, name, host, 0, place, words);
   }
 
-  /** Carries out a command that ends, and returns what it said. */
-  private String run(String verb, String... more) throws IOException {
-    Network.Host host = metadata.getFirst().host();
-    List<String> arguments = new ArrayList<>(List.of(verb));
-    arguments.addAll(List.of(more));
-    arguments.addAll(List.of("--node", seeds.getFirst()));
-    arguments.add("-Dtroupe.gateway.client-host=" + host.address());
-    Node command = new Node(starter, verb, host, place, arguments);
+  /** Mounts a volume by a new node with role gateway, and returns where. */
+  public Path mountByNode(String volume) throws IOException, InterruptedException {
+    Path mount = nextMount();
+    List<String> more = List.of("--mount", volume + "=" + mount);
+    return mounted(mount, node("gateway" + mounts.size(), "gateway", more));
+  }
+
+  /** The same by {@code troupe mount}. */
+  public Path mountFromOutside(String volume) throws IOException, InterruptedException {
+    Path mount = nextMount();
+    String name = "gateway" + mounts.size();
+    List<String> verb = List.of("mount", volume, mount.toString());
+    return mounted(mount, client(name, host(name), layout == Layout.FOR_FAULTS, verb));
+  }
+
+  private Path nextMount() throws IOException {
+    return Files.createDirectory(place.resolve("mount" + mounts.size()));
+  }
+
+  private Path mounted(Path mount, Node gateway) throws IOException, InterruptedException {
+    mounts.add(mount);
+    gateways.add(gateway);
+    start(List.of(gateway));
+    return mount;
+  }
+
+  /**
+   * Carries out a verb that ends, and returns what it said.
+   *
+   * @throws IllegalStateException where it fails
+   */
+  public String run(String... verb) throws IOException {
+    Node command = client(verb[0], metadata.getFirst().host(), true, List.of(verb));
     long from = command.logged();
     command.runToEnd();
     return command.logFrom(from);
@@ -128,7 +171,7 @@ final class Cluster implements AutoCloseable {
    *
    * @throws WrongResult if that takes too long
    */
-  void awaitCopies() throws IOException, InterruptedException {
+  public void awaitCopies() throws IOException, InterruptedException {
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(HEALS_SECONDS);
     String status = run("status");
     while (status.contains("! content")) {
@@ -148,11 +191,11 @@ final class Cluster implements AutoCloseable {
    * @throws IllegalStateException if something cannot be read
    * @throws WrongResult if copies do not stay equal
    */
-  String compareCopies() throws IOException, InterruptedException {
+  public String compareCopies(String volume) throws IOException, InterruptedException {
     awaitCopies();
-    String found = run("check", VOLUME).strip();
+    String found = run("check", volume).strip();
     if (found.contains(MENDED)) {
-      String again = run("check", VOLUME).strip();
+      String again = run("check", volume).strip();
       if (again.contains(MENDED)) {
         throw new WrongResult("copies that were mended are not equal: " + again);
       }
@@ -160,8 +203,35 @@ final class Cluster implements AutoCloseable {
     return found;
   }
 
+  /** Removes an OSD that was killed, as soon as the directory has noticed that. */
+  public void remove(Node osd) throws IOException, InterruptedException {
+    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(HEALS_SECONDS);
+    while (run("osd", "list").lines().noneMatch(l -> isOffline(l, osd))) {
+      if (System.nanoTime() > end) {
+        throw new WrongResult(osd.name() + " counts as online for " + HEALS_SECONDS + " s");
+      }
+      TimeUnit.SECONDS.sleep(1);
+    }
+    run("osd", "remove", "--no-wait", osd.address());
+  }
+
+  private static boolean isOffline(String line, Node osd) {
+    return line.contains(osd.address()) && line.contains("offline");
+  }
+
+  /** Copies a directory with its holes. */
+  public void copy(Path from, Path to) throws IOException {
+    starter.run(List.of("cp", "-a", from.toString(), to.toString()));
+  }
+
+  /** Starts everything again after it has ended. */
+  public void startAll() throws IOException, InterruptedException {
+    start(Stream.concat(metadata.stream(), osds.stream()).toList());
+    start(gateways);
+  }
+
   /** Starts all at once, and returns when they run. */
-  static void start(List<Node> nodes) throws IOException, InterruptedException {
+  private static void start(List<Node> nodes) throws IOException, InterruptedException {
     for (Node n : nodes) {
       n.launch();
     }
@@ -171,29 +241,29 @@ final class Cluster implements AutoCloseable {
   }
 
   /** Those that keep metadata and the directory. */
-  List<Node> metadata() {
+  public List<Node> metadata() {
     return metadata;
   }
 
-  List<Node> osds() {
+  public List<Node> osds() {
     return osds;
   }
 
-  List<Node> all() {
+  public List<Node> all() {
     return Stream.of(metadata, osds, gateways).flatMap(List::stream).toList();
   }
 
-  List<Path> mounts() {
+  public List<Path> mounts() {
     return mounts;
   }
 
   /** Where metadata of the volume are changed now. */
-  Node master() throws IOException {
+  public Node master() throws IOException {
     return newest(SERVES_VOLUME);
   }
 
   /** Where the directory is served now. */
-  Node directory() throws IOException {
+  public Node directory() throws IOException {
     return newest(SERVES_DIRECTORY);
   }
 

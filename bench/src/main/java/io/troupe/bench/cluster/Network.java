@@ -1,4 +1,4 @@
-package io.troupe.bench.faults;
+package io.troupe.bench.cluster;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -11,7 +11,7 @@ import java.util.List;
  * part in it: the switch is a bridge in one more namespace. What is made here a {@link Sweeper}
  * removes.
  */
-final class Network {
+public final class Network {
   /** Of documentation, so that nobody's name server is taken to be near. */
   private static final String SUBNET = "198.51.100.";
 
@@ -73,7 +73,7 @@ final class Network {
   }
 
   /** One host and its cable. */
-  final class Host {
+  public final class Host {
     private final String space;
     private final String name;
     private final String address;
@@ -87,7 +87,7 @@ final class Network {
       this.port = port;
     }
 
-    String address() {
+    public String address() {
       return address;
     }
 
@@ -106,19 +106,19 @@ final class Network {
     }
 
     /** Pulls the cable. */
-    void cut() throws IOException {
+    public void cut() throws IOException {
       disturb(
           "ip -n " + hub + " link set " + port + " down",
           "ip -n " + hub + " link set " + port + " up");
     }
 
     /** It hears the others, and they do not hear it. */
-    void mute() throws IOException {
+    public void mute() throws IOException {
       swallow(space, "eth0");
     }
 
     /** The others hear it, and it hears nothing. */
-    void deafen() throws IOException {
+    public void deafen() throws IOException {
       swallow(hub, port);
     }
 
@@ -136,7 +136,7 @@ final class Network {
     }
 
     /** All is as before. */
-    void heal() throws IOException {
+    public void heal() throws IOException {
       if (!undo.isEmpty()) {
         starter.run(undo);
         undo = "";

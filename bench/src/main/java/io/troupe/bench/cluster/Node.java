@@ -1,11 +1,11 @@
-package io.troupe.bench.faults;
+package io.troupe.bench.cluster;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -18,13 +18,15 @@ import org.jspecify.annotations.Nullable;
  * One {@code troupe} process on a host of its own, started again and again over the same data. Its
  * log is a file.
  */
-final class Node {
+public final class Node {
   private static final long START_SECONDS = 300;
   private static final long STOP_SECONDS = 60;
+  private static final Pattern RUNS = Pattern.compile("is running|is mounted on");
 
   private final Starter starter;
   private final String name;
   private final Network.Host host;
+  private final int port;
   private final Path log;
   private final Path data;
   private final List<String> command;
@@ -34,34 +36,43 @@ final class Node {
   /**
    * Not started yet.
    *
-   * @param arguments of {@code troupe}
+   * @param words of a {@link Program}, with its arguments
    */
-  Node(Starter starter, String name, Network.Host host, Path logs, List<String> arguments) {
+  Node(Starter starter, String name, Network.Host host, int port, Path logs, List<String> words) {
     this.starter = starter;
     this.name = name;
     this.host = host;
     this.log = logs.resolve(name + ".log");
     this.data = logs.resolve(name);
-    List<String> all = new ArrayList<>(Program.words());
-    all.addAll(arguments);
-    this.command = host.inside(all);
+    this.port = port;
+    this.command = host.inside(words);
   }
 
-  String name() {
+  public String name() {
     return name;
   }
 
   /** Where it keeps what it stores, if it does. */
-  Path data() {
+  public Path data() {
     return data;
   }
 
-  Network.Host host() {
+  public Network.Host host() {
     return host;
   }
 
+  /** As verbs want to be told of it. */
+  public String address() {
+    return host.address() + ":" + port;
+  }
+
+  /** Of its process, which has to have been started. */
+  public long pid() {
+    return Objects.requireNonNull(process).pid();
+  }
+
   /** Starts the process and does not wait for it. */
-  void launch() throws IOException {
+  public void launch() throws IOException {
     began = Files.exists(log) ? Files.size(log) : 0;
     process = starter.start(command, log);
   }
@@ -71,9 +82,9 @@ final class Node {
    *
    * @throws IllegalStateException if it ends before, or takes too long
    */
-  void awaitRunning() throws IOException, InterruptedException {
+  public void awaitRunning() throws IOException, InterruptedException {
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
-    while (!logFrom(began).contains("is running")) {
+    while (!RUNS.matcher(logFrom(began)).find()) {
       if (!isAlive() || System.nanoTime() > end) {
         throw new IllegalStateException(name + " did not start, see " + log);
       }
@@ -87,7 +98,7 @@ final class Node {
   }
 
   /** False if it still runs after that time. */
-  boolean awaitEnd(long seconds) throws InterruptedException {
+  public boolean awaitEnd(long seconds) throws InterruptedException {
     ProcessHandle p = process;
     try {
       if (p != null) {
@@ -102,12 +113,12 @@ final class Node {
   }
 
   /** How long the log is now, for {@link #logFrom}. */
-  long logged() throws IOException {
+  public long logged() throws IOException {
     return Files.exists(log) ? Files.size(log) : 0;
   }
 
   /** What was logged from there on. */
-  String logFrom(long position) throws IOException {
+  public String logFrom(long position) throws IOException {
     byte[] all = Files.readAllBytes(log);
     int from = (int) Math.min(position, all.length);
     return new String(all, from, all.length - from, StandardCharsets.UTF_8);
@@ -122,13 +133,13 @@ final class Node {
     return last;
   }
 
-  boolean isAlive() {
+  public boolean isAlive() {
     ProcessHandle p = process;
     return p != null && p.isAlive();
   }
 
   /** {@code kill -9}. */
-  void kill() throws InterruptedException {
+  public void kill() throws InterruptedException {
     ProcessHandle p = process;
     if (p != null) {
       p.destroyForcibly();
@@ -139,7 +150,7 @@ final class Node {
   }
 
   /** SIGTERM, and waits for its end. */
-  void terminate() throws InterruptedException {
+  public void terminate() throws InterruptedException {
     ProcessHandle p = process;
     if (p != null) {
       p.destroy();
@@ -150,7 +161,7 @@ final class Node {
   }
 
   /** SIGSTOP, or SIGCONT. */
-  void pause(boolean paused) throws IOException, InterruptedException {
+  public void pause(boolean paused) throws IOException, InterruptedException {
     ProcessHandle p = process;
     if (p != null && p.isAlive()) {
       starter.run("kill " + (paused ? "-STOP " : "-CONT ") + p.pid());

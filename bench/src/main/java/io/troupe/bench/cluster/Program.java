@@ -1,4 +1,4 @@
-package io.troupe.bench.faults;
+package io.troupe.bench.cluster;
 
 import java.io.File;
 import java.nio.file.Path;
@@ -12,21 +12,27 @@ import java.util.Optional;
  * if it has, which saves a third of the processor time of a start.
  */
 final class Program {
-  /** With less memory, and no compiler that pays off after minutes only. */
   private static final List<String> JVM =
       List.of(
           "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED",
           "--sun-misc-unsafe-memory-access=allow",
           "--enable-native-access=ALL-UNNAMED",
           "-XX:+UseSerialGC",
-          "-XX:TieredStopAtLevel=1",
+          "-XX:FreqInlineSize=50",
           "-Xmx512m");
+
+  /** Without the compiler that pays off after minutes only. */
+  private static final String SHORT_LIVED = "-XX:TieredStopAtLevel=1";
 
   private Program() {}
 
   /** All but the verb and what follows it. */
-  static List<String> words() {
-    return words(System.getProperty("java.class.path"));
+  static List<String> words(boolean isShortLived) {
+    List<String> words = words(System.getProperty("java.class.path"));
+    if (isShortLived) {
+      words.add(1, SHORT_LIVED);
+    }
+    return words;
   }
 
   static List<String> words(String classPath) {

@@ -1,4 +1,4 @@
-package io.troupe.bench.faults;
+package io.troupe.bench.cluster;
 
 import java.io.BufferedReader;
 import java.io.IOException;

@@ -1,4 +1,4 @@
-package io.troupe.bench.faults;
+package io.troupe.bench.cluster;
 
 import java.io.IOException;
 import java.nio.file.Path;

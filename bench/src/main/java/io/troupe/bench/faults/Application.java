@@ -33,22 +33,12 @@ abstract class Application {
   private volatile long succeeded = System.nanoTime();
   private final AtomicInteger calls = new AtomicInteger();
   private volatile boolean mountMayGo;
-  private volatile boolean unsyncedMayGo;
   private volatile boolean ends;
 
   private final Object figures = new Object();
   private long longest;
   private int failed;
   private final List<String> failures = new ArrayList<>();
-
-  /** What was written is not durable, and the application knows. */
-  private static final class NotSynced extends IOException {
-    private static final long serialVersionUID = 1L;
-
-    NotSynced(IOException cause) {
-      super(cause);
-    }
-  }
 
   /** A call of the operating system, or several that belong together. */
   interface Call {
@@ -94,8 +84,12 @@ abstract class Application {
     ends = true;
   }
 
-  /** What may happen to it from now on. */
-  void expect(Fault.Harm harm) {
+  final boolean hasStopped() {
+    return ends;
+  }
+
+  /** Whether its mount may go from now on, and calls fail for that reason. */
+  void expectEndOfMount(boolean mayGo) {
     if (mountMayGo) {
       turn.lock();
       try {
@@ -104,8 +98,7 @@ abstract class Application {
         turn.unlock();
       }
     }
-    mountMayGo = harm == Fault.Harm.CALLS;
-    unsyncedMayGo = harm == Fault.Harm.UNSYNCED;
+    mountMayGo = mayGo;
   }
 
   int calls() {
@@ -169,15 +162,6 @@ abstract class Application {
     }
   }
 
-  /** On stable storage when it returns. */
-  static void sync(FileChannel file) throws IOException {
-    try {
-      file.force(false);
-    } catch (IOException e) {
-      throw new NotSynced(e);
-    }
-  }
-
   /** The close may tell of the same failure. */
   static void closeAfter(IOException failure, FileChannel file) {
     try {
@@ -204,7 +188,7 @@ abstract class Application {
       if (mountMayGo) {
         awaitMount();
         reopen();
-      } else if (!(unsyncedMayGo && e instanceof NotSynced)) {
+      } else {
         failed(what + " " + e);
       }
     }

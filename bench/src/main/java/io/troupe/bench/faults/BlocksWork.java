@@ -90,9 +90,9 @@ final class BlocksWork extends Application {
         () -> {
           for (int part : parts) {
             tried[part] = next++ * STEP + part;
-            write(file(), part, tried[part]);
+            Numbers.write(file(), (long) part * PART_BYTES, PART_BYTES, tried[part]);
           }
-          sync(file());
+          file().force(false);
         },
         () -> parts.forEach(part -> synced[part] = tried[part]),
         () -> {});
@@ -103,17 +103,6 @@ final class BlocksWork extends Application {
       file = open(path);
     }
     return file;
-  }
-
-  private static void write(FileChannel to, int part, long number) throws IOException {
-    ByteBuffer bytes = ByteBuffer.allocate(PART_BYTES);
-    while (bytes.hasRemaining()) {
-      bytes.putLong(number);
-    }
-    bytes.flip();
-    while (bytes.hasRemaining()) {
-      to.write(bytes, (long) part * PART_BYTES + bytes.position());
-    }
   }
 
   /** A write that failed may be there in parts. */

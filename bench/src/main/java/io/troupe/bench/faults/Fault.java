@@ -1,7 +1,12 @@
 package io.troupe.bench.faults;
 
+import io.troupe.bench.cluster.Cluster;
+import io.troupe.bench.cluster.Network;
+import io.troupe.bench.cluster.Node;
 import io.troupe.bench.report.Scratch;
 import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -110,6 +115,44 @@ enum Fault {
       cluster.awaitCopies();
     }
   },
+  /** Its index stays. */
+  EMPTY("an OSD is killed, and comes back without any of its blocks") {
+    @Override
+    void happen(Cluster cluster, Random random) throws Exception {
+      cluster.awaitCopies();
+      Node victim = any(cluster.osds(), random);
+      victim.kill();
+      Scratch.delete(victim.data().resolve("objects/sets"));
+      victim.launch();
+      victim.awaitRunning();
+    }
+  },
+  OLD("an OSD is killed, and comes back with its disk as it was some seconds before") {
+    @Override
+    void happen(Cluster cluster, Random random) throws Exception {
+      cluster.awaitCopies();
+      Node victim = any(cluster.osds(), random);
+      Path backup = victim.data().resolveSibling("backup");
+      victim.pause(true);
+      cluster.copy(victim.data(), backup);
+      victim.pause(false);
+      pass(2 + random.nextInt(18));
+      victim.kill();
+      Scratch.delete(victim.data());
+      Files.move(backup, victim.data());
+      victim.launch();
+      victim.awaitRunning();
+    }
+  },
+  DRAIN("an OSD is drained, and then takes content again") {
+    @Override
+    void happen(Cluster cluster, Random random) throws Exception {
+      cluster.awaitCopies();
+      String address = any(cluster.osds(), random).address();
+      cluster.run("osd", "drain", address);
+      cluster.run("osd", "undrain", address);
+    }
+  },
   /** Gateways, too: calls that are under way fail. */
   ALL("kill -9 of everything at once") {
     @Override
@@ -117,7 +160,7 @@ enum Fault {
       for (Node node : cluster.all()) {
         node.kill();
       }
-      Cluster.start(cluster.all());
+      cluster.startAll();
     }
   },
   /** Of a busy cluster nobody may believe that a node which gets little time is dead. */
@@ -160,21 +203,9 @@ enum Fault {
     return description;
   }
 
-  /** What an application may notice beside a pause. */
-  enum Harm {
-    NONE,
-    /** An fsync may fail, and tell so that what was written before it is lost. */
-    UNSYNCED,
-    /** The process that mounts ends, and calls that are under way fail. */
-    CALLS
-  }
-
-  Harm harm() {
-    return switch (this) {
-      case OSD, FREEZE, PULL, LOSE -> Harm.UNSYNCED;
-      case ALL -> Harm.CALLS;
-      case KILL, MASTER, DIR, STOP, CUT, MUTE, DEAF, ROLL, FLIP, LOAD -> Harm.NONE;
-    };
+  /** Whether the processes that mount end, so that calls under way fail. */
+  boolean endsMounts() {
+    return this == ALL;
   }
 
   private static void killed(Node victim, Random random) throws Exception {

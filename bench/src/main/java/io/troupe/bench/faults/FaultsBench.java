@@ -1,5 +1,6 @@
 package io.troupe.bench.faults;
 
+import io.troupe.bench.cluster.Cluster;
 import io.troupe.bench.report.Scratch;
 import io.troupe.bench.report.WrongResult;
 import java.io.IOException;
@@ -26,6 +27,7 @@ import picocli.CommandLine.Option;
             + " was lost or done twice. Needs root, iproute2, git, sqlite3 and /dev/fuse.",
     mixinStandardHelpOptions = true)
 public final class FaultsBench implements Callable<Integer> {
+  private static final String VOLUME = "safe";
   private static final long LONGEST_CALL = 150;
   private static final int PER_MOUNT = 2;
 
@@ -59,6 +61,11 @@ public final class FaultsBench implements Callable<Integer> {
       description = "milliseconds between the calls of an application (default: ${DEFAULT-VALUE})")
   private int think = 5;
 
+  @Option(
+      names = "--open-files",
+      description = "that applications keep open and write to (default: ${DEFAULT-VALUE})")
+  private int openFiles = 1000;
+
   @Option(names = "--dir", description = "a directory on the disk to use (default: here)")
   private Path dir = Path.of("");
 
@@ -72,7 +79,10 @@ public final class FaultsBench implements Callable<Integer> {
     Path place = Files.createTempDirectory(dir.toAbsolutePath(), "troupe-faults-");
     Outcomes outcomes = new Outcomes();
     boolean right = false;
-    try (Cluster cluster = Cluster.start(place)) {
+    try (Cluster cluster = Cluster.start(Cluster.Layout.FOR_FAULTS, place)) {
+      cluster.run("mkvol", VOLUME, "--width", "2", "--replicas", "3", "--metadata-replicas", "3");
+      cluster.mountByNode(VOLUME);
+      cluster.mountFromOutside(VOLUME);
       right = run(cluster, outcomes, end);
     } catch (WrongResult | IOException | IllegalStateException e) {
       System.out.println("WRONG: " + e.getMessage());
@@ -98,6 +108,12 @@ public final class FaultsBench implements Callable<Integer> {
       }
       Path root = mount.resolve("work" + applications.size());
       applications.add(BlocksWork.start(root, random.nextLong(), Duration.ofMillis(think)));
+      int files = openFiles / cluster.mounts().size();
+      if (files > 0) {
+        root = mount.resolve("work" + applications.size());
+        applications.add(
+            OpenFilesWork.start(root, files, random.nextLong(), Duration.ofMillis(think)));
+      }
     }
     Duration thinks = Duration.ofMillis(TOOLS_THINK * think);
     applications.add(SqliteWork.start(cluster.mounts().getFirst().resolve("sqlite"), thinks));
@@ -106,17 +122,18 @@ public final class FaultsBench implements Callable<Integer> {
       TimeUnit.SECONDS.sleep(between);
       applications.forEach(Application::longestSeconds);
       Fault fault = kinds.get(random.nextInt(kinds.size()));
-      applications.forEach(a -> a.expect(fault.harm()));
+      applications.forEach(a -> a.expectEndOfMount(fault.endsMounts()));
       fault.happen(cluster, random);
       for (Application a : applications) {
         a.awaitProgress(LONGEST_CALL);
-        a.expect(Fault.Harm.NONE);
+        a.expectEndOfMount(false);
       }
       tell(round, fault, applications, outcomes);
       verify(cluster, applications);
     }
     applications.forEach(Application::stop);
-    System.out.println("copies: " + cluster.compareCopies());
+    verify(cluster, applications);
+    System.out.println("copies: " + cluster.compareCopies(VOLUME));
     return outcomes.failed() == 0;
   }
 

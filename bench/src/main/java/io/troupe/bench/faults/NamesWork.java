@@ -139,7 +139,7 @@ final class NamesWork extends Application {
     while (bytes.hasRemaining()) {
       file.write(bytes);
     }
-    sync(file);
+    file.force(false);
   }
 
   /** The names say nothing any more if it fails. */

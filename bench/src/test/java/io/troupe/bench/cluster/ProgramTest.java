@@ -1,4 +1,4 @@
-package io.troupe.bench.faults;
+package io.troupe.bench.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

@@ -1,0 +1,71 @@
+package io.troupe.bench.copies;
+
+import io.troupe.bench.cluster.Cluster;
+import io.troupe.bench.cluster.Node;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+
+/** What OSDs have in memory while the files of a volume double, and double again. */
+record Memory(Cluster cluster, Path mount) {
+  private static final int STEPS = 4;
+  private static final int IN_A_DIRECTORY = 500;
+  private static final byte[] CONTENT = "x".repeat(1024).getBytes(StandardCharsets.US_ASCII);
+  private static final Pattern LIVE = Pattern.compile("(?m)^Total\\s+\\d+\\s+(\\d+)");
+  private static final Pattern RESIDENT = Pattern.compile("(?m)^RssAnon:\\s+(\\d+) kB");
+
+  void run(int files) throws IOException, InterruptedException {
+    System.out.println("files of 1 KiB  largest OSD, MiB: live heap  resident");
+    int made = 0;
+    for (int step = STEPS - 1; step >= 0; step--) {
+      int directories = Math.ceilDiv(files >> step, IN_A_DIRECTORY);
+      IntStream.range(made, directories).parallel().forEach(this::fill);
+      made = directories;
+      long live = 0;
+      long resident = 0;
+      for (Node osd : cluster.osds()) {
+        String status = Files.readString(Path.of("/proc/" + osd.pid() + "/status"));
+        resident = Math.max(resident, number(RESIDENT, status) >> 10);
+        live = Math.max(live, number(LIVE, histogram(osd)) >> 20);
+      }
+      System.out.printf("%,14d  %27d  %8d%n", made * IN_A_DIRECTORY, live, resident);
+    }
+  }
+
+  private void fill(int number) {
+    try {
+      Path directory = Files.createDirectory(mount.resolve("many" + number));
+      for (int i = 0; i < IN_A_DIRECTORY; i++) {
+        Files.write(directory.resolve("file" + i), CONTENT);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** Collects first. */
+  private static String histogram(Node osd) throws IOException, InterruptedException {
+    Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
+    Process process =
+        new ProcessBuilder(List.of(jcmd.toString(), Long.toString(osd.pid()), "GC.class_histogram"))
+            .redirectErrorStream(true)
+            .start();
+    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    process.waitFor();
+    return said;
+  }
+
+  private static long number(Pattern pattern, String text) {
+    Matcher found = pattern.matcher(text);
+    if (!found.find()) {
+      throw new IllegalStateException("no figure of an OSD's memory in: " + text.strip());
+    }
+    return Long.parseLong(found.group(1));
+  }
+}

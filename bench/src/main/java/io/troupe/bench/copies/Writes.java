@@ -1,0 +1,103 @@
+package io.troupe.bench.copies;
+
+import io.troupe.bench.report.Figure;
+import io.troupe.bench.report.Stopwatch;
+import io.troupe.bench.report.Unit;
+import io.troupe.bench.report.WrongResult;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.function.BooleanSupplier;
+
+/** Files that are written from their beginning on, by one thread. Each piece has its number. */
+final class Writes {
+  static final int MIB = 1 << 20;
+
+  private static final int SMALL = 4096;
+  private static final int MOST_SMALL = 1_000_000;
+  private static final int LARGE_MIB = 256;
+
+  private Writes() {}
+
+  static List<Figure> small(Path directory, Duration limit) throws IOException {
+    Stopwatch watch = small(directory, limit, () -> true);
+    return List.of(
+        new Figure("", Unit.OPERATIONS, watch.perSecond()),
+        new Figure("p50", Unit.MICROSECONDS, watch.microsAt(0.5)),
+        new Figure("p99", Unit.MICROSECONDS, watch.microsAt(0.99)));
+  }
+
+  /** 4 KiB at a time, each with an fsync, to a file that is removed in the end. */
+  static Stopwatch small(Path directory, Duration limit, BooleanSupplier goesOn)
+      throws IOException {
+    Path path = directory.resolve("small");
+    ByteBuffer piece = piece(SMALL);
+    Stopwatch watch = new Stopwatch(MOST_SMALL, limit);
+    try (FileChannel file = create(path)) {
+      do {
+        watch.start();
+        write(file, piece, watch.count());
+        file.force(false);
+        watch.stop();
+      } while (watch.goesOn() && goesOn.getAsBoolean());
+    }
+    compare(path, SMALL, watch.count());
+    Files.delete(path);
+    return watch;
+  }
+
+  static List<Figure> large(Path directory) throws IOException {
+    Path path = directory.resolve("large");
+    double speed = large(path, LARGE_MIB);
+    compare(path, MIB, LARGE_MIB);
+    Files.delete(path);
+    return List.of(new Figure("", Unit.MEBIBYTES, speed));
+  }
+
+  /** 1 MiB at a time with one fsync; returns how many in a second. */
+  static double large(Path path, int mib) throws IOException {
+    ByteBuffer piece = piece(MIB);
+    long begun = System.nanoTime();
+    try (FileChannel file = create(path)) {
+      for (int i = 0; i < mib; i++) {
+        write(file, piece, i);
+      }
+      file.force(false);
+    }
+    return mib * 1e9 / (System.nanoTime() - begun);
+  }
+
+  private static FileChannel create(Path path) throws IOException {
+    return FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE);
+  }
+
+  private static ByteBuffer piece(int bytes) {
+    byte[] noise = new byte[bytes];
+    new Random(1).nextBytes(noise);
+    return ByteBuffer.allocateDirect(bytes).put(noise);
+  }
+
+  private static void write(FileChannel file, ByteBuffer piece, int number) throws IOException {
+    piece.clear().putInt(0, number);
+    while (piece.hasRemaining()) {
+      file.write(piece);
+    }
+  }
+
+  private static void compare(Path path, int pieceBytes, int pieces) throws IOException {
+    ByteBuffer expected = piece(pieceBytes);
+    try (var in = Files.newInputStream(path)) {
+      for (int i = 0; i < pieces; i++) {
+        if (!ByteBuffer.wrap(in.readNBytes(pieceBytes)).equals(expected.clear().putInt(0, i))) {
+          throw new WrongResult(path + ": piece " + i + " is not what was written");
+        }
+      }
+    }
+  }
+}
