@@ -30,7 +30,10 @@ public final class Candidates {
         : replicas == 1 && view.service(osd.node()).filter(ServiceStatus::drains).isEmpty();
   }
 
-  /** Those of so many members of which most are there; all of them have to have room. */
+  /**
+   * Those that have begun, of so many members of which most are there; all of them have to have
+   * room.
+   */
   private static List<Candidate> sets(DirectoryView view, int replicas) {
     List<Candidate> candidates = new ArrayList<>();
     for (OsdSet set : view.sets()) {
@@ -39,7 +42,8 @@ public final class Candidates {
               .flatMap(n -> view.service(n).stream())
               .filter(ServiceStatus::online)
               .toList();
-      if (set.keepers().wanted().size() == replicas
+      if (!set.begins()
+          && set.keepers().wanted().size() == replicas
           && 2 * online.size() > set.keepers().members().size()) {
         long free = online.stream().mapToLong(s -> s.record().freeBytes()).min().orElse(0);
         candidates.add(new Candidate(set.osd(), free));

@@ -220,9 +220,11 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
     if (keptByOthers.isPresent()) {
       return Effect().persist(keptByOthers.get()).thenRun(this::publish);
     }
-    Optional<DirectoryState> healed = core.heal(state, masterships::bytes, time.instant());
-    if (healed.isPresent()) {
-      return Effect().persist(healed.get()).thenRun(this::publish);
+    Optional<DirectoryState> otherSets =
+        core.heal(state, masterships::bytes, time.instant())
+            .or(() -> core.grow(state, time.instant()));
+    if (otherSets.isPresent()) {
+      return Effect().persist(otherSets.get()).thenRun(this::publish);
     }
     Optional<DirectoryState> fewer = core.forget(state, time.instant());
     if (fewer.isEmpty()) {
@@ -288,7 +290,7 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
   }
 
   private Effect<DirectoryState> makeSets(DirectoryState state, DirectoryCommand.MakeSets command) {
-    return switch (core.sets(state, command.replicas(), command.width(), clock.instant())) {
+    return switch (core.sets(state, command.replicas(), command.width(), time.instant())) {
       case Result.Failed<List<OsdSet>> f -> Effect().reply(command.replyTo(), f.as());
       case Result.Ok<List<OsdSet>>(List<OsdSet> missing) when missing.isEmpty() ->
           Effect().reply(command.replyTo(), Result.ok(Done.DONE));

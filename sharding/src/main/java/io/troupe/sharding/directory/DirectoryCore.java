@@ -60,6 +60,15 @@ final class DirectoryCore {
    */
   private static final Duration MOVE_INTERVAL = Duration.ofSeconds(5);
 
+  /** A set stays for ever: none is made for an OSD that was there for less, without a break. */
+  static final Duration STEADY = Duration.ofMinutes(1);
+
+  /**
+   * Sets are spread best when all OSDs that start one after the other are there. One that comes and
+   * goes all the time keeps the others waiting for no longer than this.
+   */
+  static final Duration WAITS_FOR_MORE = Duration.ofMinutes(5);
+
   private final DirectoryLimits limits;
   private final Instant started;
 
@@ -72,7 +81,12 @@ final class DirectoryCore {
   /** What heartbeats said last; not durable. */
   private final Map<NodeId, Heard> heard = new HashMap<>();
 
-  private record Heard(ServiceRecord record, Instant at) {}
+  /**
+   * The last heartbeat of a service.
+   *
+   * @param since when it is online without a break, as far as this DIR has seen
+   */
+  private record Heard(ServiceRecord record, Instant at, Instant since) {}
 
   /** How far the clocks of those were ahead of this one, by their last heartbeats. */
   private final Map<NodeId, Deque<Long>> aheadMillis = new HashMap<>();
@@ -124,7 +138,12 @@ final class DirectoryCore {
     if (!registered && isFull(state.with(service))) {
       return Result.failed(Errno.EAGAIN, "the directory is full");
     }
-    heard.put(service.node(), new Heard(service, now));
+    Heard last = heard.get(service.node());
+    Instant since =
+        last != null && silentMillis(last.at(), now) <= limits.offlineAfter().toMillis()
+            ? last.since()
+            : now;
+    heard.put(service.node(), new Heard(service, now, since));
     boolean same = state.services().stream().anyMatch(s -> sameService(s, service));
     DirectoryState next = (same ? state : state.with(service)).withSpokenProtocol();
     return Result.ok(
@@ -192,6 +211,24 @@ final class DirectoryCore {
       nextMove = now.plus(MOVE_INTERVAL);
     }
     return moved.map(m -> state.with(List.of(m)));
+  }
+
+  /** Adds sets until there are as many as OSDs that stay; empty where there is nothing to do. */
+  Optional<DirectoryState> grow(DirectoryState state, Instant now) {
+    List<ServiceRecord> staying = staying(state, now);
+    List<ServiceRecord> steady = staying.stream().filter(s -> isThereFor(s, STEADY, now)).toList();
+    if (steady.size() < staying.size()
+        && !steady.stream().allMatch(s -> isThereFor(s, WAITS_FOR_MORE, now))) {
+      return Optional.empty();
+    }
+    List<OsdSet> more = SetPlan.grown(state.sets(), steady);
+    return more.isEmpty()
+        ? Optional.empty()
+        : Optional.of(state.with(more)).filter(s -> !isFull(s));
+  }
+
+  private boolean isThereFor(ServiceRecord online, Duration least, Instant now) {
+    return !now.isBefore(Objects.requireNonNull(heard.get(online.node())).since().plus(least));
   }
 
   /** With the room that they had a moment ago. */

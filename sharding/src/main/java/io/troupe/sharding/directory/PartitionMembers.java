@@ -157,7 +157,7 @@ final class PartitionMembers {
     for (PartitionStatus p : partitions) {
       int set = OsdSet.ofLog(p.partition());
       if (set != 0) {
-        next = reported(next, set, p);
+        next = begun(reported(next, set, p), set, p);
         continue;
       }
       Optional<VolumeRecord> volume = next.volume(p.partition().volume());
@@ -186,6 +186,16 @@ final class PartitionMembers {
                         s.keptBy(
                             new PartitionRecord(
                                 p.view(), voters(p.members()), s.keepers().wanted())))))
+        .orElse(state);
+  }
+
+  /** Before a master has opened a set it tells of nobody that he has everything. */
+  private static DirectoryState begun(DirectoryState state, int number, PartitionStatus p) {
+    return state.sets().stream()
+        .filter(s -> s.number() == number && s.begins())
+        .filter(s -> p.members().stream().anyMatch(MemberStatus::isWhole))
+        .findFirst()
+        .map(s -> state.with(List.of(s.beginning(false))))
         .orElse(state);
   }
 

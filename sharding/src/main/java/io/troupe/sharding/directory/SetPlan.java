@@ -54,6 +54,22 @@ final class SetPlan {
   }
 
   /**
+   * The sets that are missing since OSDs have come, for each number of members that some set has:
+   * which of them files and directories ask for, only their MRCs know.
+   *
+   * @param staying OSDs
+   */
+  static List<OsdSet> grown(List<OsdSet> known, List<ServiceRecord> staying) {
+    List<OsdSet> all = new ArrayList<>(known);
+    known.stream()
+        .mapToInt(s -> s.keepers().wanted().size())
+        .distinct()
+        .filter(members -> members <= staying.size())
+        .forEach(members -> all.addAll(missing(all, members, staying, 0)));
+    return all.stream().skip(known.size()).map(s -> s.beginning(true)).toList();
+  }
+
+  /**
    * The next sets that are to have others in the place of members that are gone, and of those to
    * come that are full or drain, and so never will have everything. Those that can lose the fewest
    * come first, and few at a time: copying takes from what clients get. One of which no majority is

@@ -1,0 +1,177 @@
+package io.troupe.sharding.directory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.directory.Build;
+import io.troupe.actors.directory.MemberStatus;
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.NodeId;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** How many sets of OSDs there are, while OSDs come and go. */
+final class GrowingSetsTest {
+  private static final DirectoryLimits LIMITS =
+      new DirectoryLimits(
+          Duration.ofSeconds(5), Duration.ofDays(30), 99, Duration.ZERO, Duration.ofMinutes(10));
+  private static final long STEADY = DirectoryCore.STEADY.toSeconds();
+
+  private Instant now = Instant.EPOCH;
+  private DirectoryCore core = new DirectoryCore(LIMITS, now);
+  private DirectoryState state = DirectoryState.EMPTY;
+
+  private static NodeId node(int n) {
+    return new NodeId(new UUID(0, n));
+  }
+
+  /** The first so many OSDs are online for so long. */
+  private void run(int osds, long seconds) {
+    for (long s = 0; s < seconds; s++) {
+      now = now.plusSeconds(1);
+      for (int n = 1; n <= osds; n++) {
+        Optional<Build> build = Optional.of(new Build("v", Protocol.NEWEST, Instant.EPOCH));
+        ServiceRecord osd =
+            new ServiceRecord(
+                node(n), List.of(Role.OSD), "h" + n + ":1", Optional.empty(), 1_000, 900, build);
+        core.heartbeat(state, osd, now).orThrow().ifPresent(next -> state = next);
+      }
+      core.grow(state, now).ifPresent(next -> state = next);
+    }
+  }
+
+  private void threeOsdsKeep(int... copies) {
+    run(3, 2 * STEADY);
+    for (int replicas : copies) {
+      state = state.with(core.sets(state, replicas, 1, now).orThrow());
+    }
+  }
+
+  private long setsOf(int osd) {
+    return core.view(state, now).setsOf(node(osd)).size();
+  }
+
+  @Test
+  void thereAreAsManyAsOsdsOfEachNumberOfCopies() {
+    threeOsdsKeep(2, 3);
+
+    run(10, 3 * STEADY);
+
+    assertThat(state.sets()).extracting(OsdSet::number).hasSize(20).doesNotHaveDuplicates();
+    assertThat(state.sets()).filteredOn(s -> s.keepers().wanted().size() == 3).hasSize(10);
+    for (int osd = 1; osd <= 10; osd++) {
+      assertThat(setsOf(osd)).isEqualTo(5);
+    }
+  }
+
+  @Test
+  void thereAreNoneWhileNobodyWantsCopies() {
+    run(10, 3 * STEADY);
+
+    assertThat(state.sets()).isEmpty();
+  }
+
+  @Test
+  void noneIsMadeForAnOsdThatIsThereBriefly() {
+    threeOsdsKeep(3);
+
+    for (int visit = 0; visit < 10; visit++) {
+      run(4, STEADY - 10);
+      run(3, 10);
+    }
+
+    assertThat(state.sets()).hasSize(3);
+  }
+
+  @Test
+  void noneIsMadeForAnOsdThatTakesThePlaceOfOneThatDrains() {
+    threeOsdsKeep(3);
+    state = core.drain(state, node(1), true, now).orThrow().orElseThrow();
+
+    run(4, 2 * STEADY);
+    assertThat(state.sets()).hasSize(3);
+
+    run(5, 2 * STEADY);
+    assertThat(state.sets()).hasSize(4);
+    assertThat(setsOf(1)).isEqualTo(3);
+  }
+
+  @Test
+  void osdsThatStartOneAfterTheOtherAreWaitedFor() {
+    threeOsdsKeep(3);
+
+    for (int osds = 4; osds <= 6; osds++) {
+      run(osds, STEADY - 10);
+    }
+    assertThat(state.sets()).hasSize(3);
+    run(6, 20);
+
+    assertThat(List.of(setsOf(1), setsOf(4), setsOf(5), setsOf(6))).containsOnly(3L);
+  }
+
+  @Test
+  void oneThatComesAndGoesKeepsNobodyWaitingForEver() {
+    threeOsdsKeep(3);
+
+    for (long s = 0; s <= DirectoryCore.WAITS_FOR_MORE.toSeconds(); s += 6) {
+      run(5, 1);
+      run(4, 5); // so short that it is never seen offline, so long that its time begins anew
+    }
+
+    assertThat(state.sets()).hasSize(4);
+    assertThat(setsOf(5)).isZero();
+  }
+
+  @Test
+  void aDirectoryThatHasJustBegunWaitsAsLong() {
+    threeOsdsKeep(3);
+    run(4, STEADY - 1);
+
+    core = new DirectoryCore(LIMITS, now, core.view(state, now));
+    run(4, STEADY);
+    assertThat(state.sets()).hasSize(3);
+
+    run(4, 1);
+    assertThat(state.sets()).hasSize(4);
+  }
+
+  @Test
+  void aNewOneHasBegunWhenAMasterHasOpenedIt() {
+    threeOsdsKeep(3);
+    run(4, 2 * STEADY);
+    assertThat(state.sets()).extracting(OsdSet::begins).containsExactly(false, false, false, true);
+
+    assertThat(PartitionMembers.reported(state, told(0))).isEmpty();
+    state = PartitionMembers.reported(state, told(100)).orElseThrow();
+
+    assertThat(core.view(state, now).sets()).hasSize(4).noneMatch(OsdSet::begins);
+    assertThat(PartitionMembers.reported(state, told(100))).isEmpty();
+  }
+
+  private List<PartitionStatus> told(int percent) {
+    OsdSet set = state.sets().getLast();
+    List<MemberStatus> members =
+        set.keepers().members().stream().map(n -> new MemberStatus(n, true, percent)).toList();
+    return List.of(new PartitionStatus(OsdSet.log(set.number()), node(4), 1, 1, members));
+  }
+
+  @Test
+  void moreCopiesThanOsdsAreRefusedWithBothNumbers() {
+    run(3, 1);
+    run(2, 10);
+
+    assertThat(core.sets(state, 4, 1, now))
+        .isEqualTo(Result.failed(Errno.EINVAL, "4 replicas need as many OSDs, online are 2 of 3"));
+    assertThat(core.sets(state, 3, 1, now))
+        .isEqualTo(Result.failed(Errno.EAGAIN, "3 replicas need as many OSDs, online are 2 of 3"));
+  }
+}
