@@ -102,6 +102,18 @@ public record DirectoryView(
     return sets.stream().filter(s -> s.keepers().keepers().contains(node)).toList();
   }
 
+  /**
+   * Whether what a group with these members keeps may be in danger: one of them is away or lacks
+   * something; or they are two, which can never lose any, and some OSD is away.
+   */
+  public boolean endangers(List<MemberStatus> members) {
+    return members.stream()
+            .anyMatch(
+                m -> !m.isWhole() || service(m.node()).filter(ServiceStatus::online).isEmpty())
+        || (members.size() == 2
+            && services.stream().anyMatch(s -> !s.online() && s.record().has(Role.OSD)));
+  }
+
   /** This view or the other: replies may overtake each other. */
   public DirectoryView newerOf(DirectoryView other) {
     return version.compareTo(other.version) >= 0 ? this : other;

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Function;
@@ -30,7 +31,11 @@ final class Copies {
   private Copies(DirectoryView view, Map<Integer, PartitionStatus> told) {
     this.view = view;
     this.told = told;
-    this.fewer = view.sets().stream().filter(s -> whole(s) < s.keepers().wanted().size()).toList();
+    this.fewer =
+        view.sets().stream()
+            .filter(s -> !s.begins())
+            .filter(s -> whole(s) < s.keepers().wanted().size())
+            .toList();
   }
 
   static Copies of(DirectoryView view, List<PartitionStatus> partitions) {
@@ -86,8 +91,40 @@ final class Copies {
    * Sets of which one more failure puts content out of reach: too few would be left to vote, or
    * nobody who has everything. Those that have all their copies count, too, since two are few.
    */
-  private long endangered() {
-    return view.sets().stream().filter(s -> spare(s) <= 0 || whole(s) <= 1).count();
+  private List<OsdSet> endangered() {
+    return view.sets().stream()
+        .filter(s -> !s.begins() && (spare(s) <= 0 || whole(s) <= 1))
+        .toList();
+  }
+
+  /** What the masters of these sets have counted; a striped file counts in each of its sets. */
+  private LongSummaryStatistics files(List<OsdSet> sets) {
+    return sets.stream()
+        .flatMap(
+            s -> Optional.ofNullable(told.get(s.number())).flatMap(PartitionStatus::files).stream())
+        .mapToLong(n -> n)
+        .summaryStatistics();
+  }
+
+  private String nextFailure() {
+    List<OsdSet> endangered = endangered();
+    if (endangered.isEmpty()) {
+      return "any one OSD may fail";
+    }
+    String sets =
+        "the next OSD that fails may put %d of them out of reach".formatted(endangered.size());
+    LongSummaryStatistics files = files(endangered);
+    if (files.getCount() == 0) {
+      return sets + ", whose files are not counted yet";
+    }
+    long uncounted = endangered.size() - files.getCount();
+    return "%s, with up to %s%s"
+        .formatted(
+            sets,
+            Words.count(files.getSum(), "file"),
+            uncounted == 0
+                ? ""
+                : " and those of " + Words.count(uncounted, "set") + " not counted yet");
   }
 
   /** How many copies are missing, what one more failure would do, and how long that lasts. */
@@ -95,24 +132,22 @@ final class Copies {
     if (fewer.isEmpty()) {
       return Optional.empty();
     }
-    long endangered = endangered();
     return Optional.of(
-        "content has copies missing, in %d of %d sets of OSDs; %s; %s"
-            .formatted(
-                fewer.size(),
-                view.sets().size(),
-                endangered == 0
-                    ? "any one OSD may fail"
-                    : "the next OSD that fails may put %d of them out of reach"
-                        .formatted(endangered),
-                healing()));
+        "content has copies missing, in %d of %d sets of OSDs (degraded); %s; %s"
+            .formatted(fewer.size(), view.sets().size(), nextFailure(), healing()));
   }
 
   Map<String, Object> json() {
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("sets", view.sets().size());
     all.put("incomplete", fewer.size());
-    all.put("endangered", endangered());
+    all.put("degraded", !fewer.isEmpty());
+    List<OsdSet> endangered = endangered();
+    all.put("endangered", endangered.size());
+    LongSummaryStatistics files = files(endangered);
+    if (files.getCount() == endangered.size()) {
+      all.put("endangeredFiles", files.getSum());
+    }
     left().ifPresent(d -> all.put("secondsLeft", d.toSeconds()));
     return all;
   }

@@ -181,17 +181,64 @@ class ConcernsTest {
     assertThat(of(osds, set, served(1, 1, new MemberStatus(node(3), true, 100)))).isEmpty();
     assertThat(of(osds, set, served(1, 1, new MemberStatus(node(3), true, 45, 200))))
         .containsExactly(
-            "content has copies missing, in 1 of 1 sets of OSDs; any one OSD may fail; they are"
-                + " made (set 1 has 45 %), which takes some 3m more");
+            "content has copies missing, in 1 of 1 sets of OSDs (degraded); any one OSD may"
+                + " fail; they are made (set 1 has 45 %), which takes some 3m more");
     assertThat(of(osds.subList(0, 2), set, served(1, 1, new MemberStatus(node(3), true, 0))))
         .containsExactly(
-            "content has copies missing, in 1 of 1 sets of OSDs; the next OSD that fails may put 1"
-                + " of them out of reach; there is no other OSD to make them on: start one");
+            "content has copies missing, in 1 of 1 sets of OSDs (degraded); the next OSD that"
+                + " fails may put 1 of them out of reach, whose files are not counted yet;"
+                + " there is no other OSD to make them on: start one");
     List<ServiceStatus> another = List.of(osds.get(0), osds.get(1), osd(4, "d", ""));
     assertThat(of(another, set))
         .singleElement()
         .asString()
         .endsWith("or at once after troupe osd remove or troupe give-up");
+  }
+
+  private static PartitionStatus counted(int set, long files) {
+    PartitionStatus p = served(set, 1, new MemberStatus(node(3), true, 100));
+    return new PartitionStatus(p.partition(), p.master(), 1, 1, p.members(), 1, Optional.of(files));
+  }
+
+  @Test
+  void tellsHowManyFilesTheNextFailureEndangers() {
+    PartitionRecord three = PartitionRecord.first(List.of(node(1), node(2), node(3)));
+    DirectoryView view =
+        new DirectoryView(
+            new ViewVersion(1, 1),
+            List.of(osd(1, "a", ""), osd(2, "b", "")),
+            List.of(),
+            Optional.empty(),
+            2,
+            List.of(new OsdSet(1, three), new OsdSet(2, three), new OsdSet(3, three, true)));
+    Copies all = Copies.of(view, List.of(counted(1, 700), counted(2, 42)));
+    Copies some = Copies.of(view, List.of(counted(1, 700)));
+
+    assertThat(all.missing().orElseThrow())
+        .contains("2 of them out of reach, with up to 742 files;");
+    assertThat(all.json()).containsEntry("degraded", true).containsEntry("endangeredFiles", 742L);
+    assertThat(some.missing().orElseThrow())
+        .contains("up to 700 files and those of 1 set not counted yet;");
+    assertThat(some.json()).doesNotContainKey("endangeredFiles");
+  }
+
+  @Test
+  void filesAreCountedOnlyWhileACopyIsMissing() {
+    List<ServiceStatus> osds =
+        List.of(
+            osd(1, "a", ""),
+            osd(2, "b", ""),
+            osd(3, "c", ""),
+            new ServiceStatus(osd(4, "d", "").record(), false, 0));
+    DirectoryView view = new DirectoryView(new ViewVersion(1, 1), osds, List.of());
+    List<MemberStatus> whole = counted(1, 0).members();
+
+    assertThat(view.endangers(whole)).isFalse();
+    assertThat(view.endangers(whole.subList(0, 2))).isTrue();
+    assertThat(view.endangers(served(1, 1, new MemberStatus(node(3), true, 99)).members()))
+        .isTrue();
+    assertThat(view.endangers(served(1, 1, new MemberStatus(node(4), true, 100)).members()))
+        .isTrue();
   }
 
   /** Three that vote are no three copies. */
@@ -255,7 +302,8 @@ class ConcernsTest {
             Json.of(
                 Copies.of(view, List.of(served(1, 1, new MemberStatus(node(4), false, 50, 100))))
                     .json()))
-        .isEqualTo("{\"endangered\":3,\"incomplete\":3,\"secondsLeft\":300,\"sets\":3}");
+        .isEqualTo(
+            "{\"degraded\":true,\"endangered\":3,\"incomplete\":3,\"secondsLeft\":300,\"sets\":3}");
   }
 
   @Test

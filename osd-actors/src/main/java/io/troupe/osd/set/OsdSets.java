@@ -361,6 +361,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
     groups.put(set, group);
     group.share((node, member) -> share(set, node, member));
     group.bytes(() -> serving(set).map(ServedSet::bytes).orElse(0L));
+    group.files(wanted -> serving(set).flatMap(s -> s.files(wanted)));
     group.leaves(to -> handsOver(id, to, () -> group.moveTo(to)));
   }
 

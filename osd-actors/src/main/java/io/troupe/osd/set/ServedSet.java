@@ -55,6 +55,8 @@ final class ServedSet {
   /** That reads 16 MiB of each copy. */
   private static final Duration LOOK_INTERVAL = Duration.ofSeconds(10);
 
+  private static final Duration COUNT_INTERVAL = Duration.ofMinutes(1);
+
   /** Clients wait. */
   private static final Duration HAND_OVER_LIMIT = Duration.ofSeconds(3);
 
@@ -76,6 +78,9 @@ final class ServedSet {
   private final long servedSince = System.nanoTime();
   private final CountDownLatch closing = new CountDownLatch(1);
   private final AtomicLong lookedAt = new AtomicLong(servedSince - LOOK_INTERVAL.toNanos());
+
+  /** When its files were counted last. Of who reports to the directory. */
+  private long countedAt = servedSince - COUNT_INTERVAL.toNanos();
 
   /** Somebody is given the last of what he lacks, though nobody looks after the copies any more. */
   private volatile boolean isHandingOver;
@@ -223,6 +228,20 @@ final class ServedSet {
   /** What each copy takes, at least 1; 0 while that is not known yet. */
   long bytes() {
     return store.isCounted() ? Math.max(1, store.blocks().bytes()) : 0;
+  }
+
+  /**
+   * See {@link Group.Files}. Counts anew after a minute, and after a millisecond for each file
+   * where that is longer: the disks have to heal meanwhile.
+   */
+  Optional<Long> files(boolean wanted) {
+    long now = System.nanoTime();
+    long pauseMillis = Math.max(COUNT_INTERVAL.toMillis(), store.files().orElse(0L));
+    if (now - countedAt >= TimeUnit.MILLISECONDS.toNanos(pauseMillis)) {
+      store.countFiles(wanted);
+      countedAt = wanted ? now : countedAt;
+    }
+    return wanted ? store.files() : Optional.empty();
   }
 
   boolean isComplete(NodeId member) {

@@ -53,7 +53,8 @@ final class FillingTimes {
             p.epoch(),
             p.view(),
             p.members().stream().map(m -> m.secondsLeft(left(p.partition(), m, now))).toList(),
-            p.bytes());
+            p.bytes(),
+            p.files());
   }
 
   private long left(PartitionId partition, MemberStatus m, Instant now) {

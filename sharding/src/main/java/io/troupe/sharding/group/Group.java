@@ -48,6 +48,7 @@ public final class Group {
   private volatile Share share = (node, member) -> 100;
 
   private volatile LongSupplier bytes = () -> 0;
+  private volatile Files files = wanted -> Optional.empty();
   private volatile Optional<Consumer<NodeId>> leaves = Optional.empty();
   private volatile Optional<NodeId> leaving = Optional.empty();
   private volatile boolean ended;
@@ -156,6 +157,25 @@ public final class Group {
 
   long bytes() {
     return bytes.getAsLong();
+  }
+
+  /** Counts the files that a group keeps. */
+  public interface Files {
+    /**
+     * What was counted last, at once; asked each second.
+     *
+     * @param wanted whether anybody needs to know: to count is work
+     */
+    Optional<Long> counted(boolean wanted);
+  }
+
+  /** Of a master: how many files the group keeps. */
+  public void files(Files all) {
+    files = all;
+  }
+
+  Optional<Long> files(boolean wanted) {
+    return files.counted(wanted);
   }
 
   /**

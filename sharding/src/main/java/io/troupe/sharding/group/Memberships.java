@@ -368,7 +368,8 @@ public final class Memberships {
                     mastership.epoch().number(),
                     status.view(),
                     status.members(),
-                    group.bytes()));
+                    group.bytes(),
+                    group.files(registry.view().endangers(status.members()))));
           }
         });
     for (int from = 0; from < served.size(); from += MAX_REPORTED) {
