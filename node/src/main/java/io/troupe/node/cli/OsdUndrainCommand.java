@@ -2,10 +2,12 @@ package io.troupe.node.cli;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.id.NodeId;
+import java.util.Map;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
@@ -21,13 +23,19 @@ final class OsdUndrainCommand implements Callable<Integer> {
   @Parameters(paramLabel = "NODE", description = "uuid, its beginning, or address")
   private String name = "";
 
+  @Option(names = "--json", description = "for machines")
+  private boolean json;
+
   @Override
   public Integer call() throws InterruptedException {
     try (Outside troupe =
         Outside.connect(cluster, OsdCommand.of(parent).load(ConfigFactory.empty()))) {
       NodeId node = PartitionName.running(troupe.await(troupe.client().status()), name);
       troupe.ask(() -> troupe.client().drainOsd(node, false));
-      System.out.println("OSD " + node + " is used again");
+      System.out.println(
+          json
+              ? Json.of(Map.of("node", node.toString(), "drains", false))
+              : "OSD " + node + " is used again");
     }
     return 0;
   }
