@@ -22,6 +22,8 @@ import java.util.Optional;
  * @param requestPort of its host, where clients ask by connections of their own; 0: nowhere
  * @param stays why none of its only copies goes to another one, though it drains; empty where some
  *     do, or none is left
+ * @param loadMibPerSecond what an OSD has lately read from its disk and written to it; 0 where it
+ *     does not say
  */
 public record ServiceRecord(
     NodeId node,
@@ -36,12 +38,45 @@ public record ServiceRecord(
     @Added Optional<Long> filesOnlyHere,
     @Added int damagedObjects,
     @Added int requestPort,
-    @Added Optional<String> stays) {
+    @Added Optional<String> stays,
+    @Added int loadMibPerSecond) {
   /** Of its space; who has less free takes a place in a set only where no other can. */
   private static final int PART_FREE = 10;
 
   public ServiceRecord {
     roles = List.copyOf(roles);
+  }
+
+  /** One that has nothing to do. */
+  public ServiceRecord(
+      NodeId node,
+      List<Role> roles,
+      String address,
+      Optional<StreamEndpoint> stream,
+      long capacityBytes,
+      long freeBytes,
+      Optional<Build> build,
+      String zone,
+      Optional<Long> onlyHere,
+      Optional<Long> filesOnlyHere,
+      int damagedObjects,
+      int requestPort,
+      Optional<String> stays) {
+    this(
+        node,
+        roles,
+        address,
+        stream,
+        capacityBytes,
+        freeBytes,
+        build,
+        zone,
+        onlyHere,
+        filesOnlyHere,
+        damagedObjects,
+        requestPort,
+        stays,
+        0);
   }
 
   /** One that does not drain, or has begun to. */

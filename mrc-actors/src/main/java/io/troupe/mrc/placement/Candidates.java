@@ -18,7 +18,12 @@ public final class Candidates {
     return replicas == 1
         ? view.online(Role.OSD).stream()
             .filter(s -> !s.drains())
-            .map(s -> new Candidate(OsdId.of(s.record().node()), s.record().freeBytes()))
+            .map(
+                s ->
+                    new Candidate(
+                        OsdId.of(s.record().node()),
+                        s.record().freeBytes(),
+                        s.record().loadMibPerSecond()))
             .toList()
         : sets(view, replicas);
   }
@@ -46,7 +51,8 @@ public final class Candidates {
           && set.keepers().wanted().size() == replicas
           && 2 * online.size() > set.keepers().members().size()) {
         long free = online.stream().mapToLong(s -> s.record().freeBytes()).min().orElse(0);
-        candidates.add(new Candidate(set.osd(), free));
+        int load = online.stream().mapToInt(s -> s.record().loadMibPerSecond()).max().orElse(0);
+        candidates.add(new Candidate(set.osd(), free, load));
       }
     }
     return candidates;

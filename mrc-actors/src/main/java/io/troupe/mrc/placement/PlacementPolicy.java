@@ -12,8 +12,15 @@ public interface PlacementPolicy {
    * An OSD that could be chosen.
    *
    * @param freeBytes as it said last
+   * @param loadMibPerSecond what its disk has lately read and written; of a set that of the busiest
+   *     member, since each write goes to all
    */
-  record Candidate(OsdId osd, long freeBytes) {}
+  record Candidate(OsdId osd, long freeBytes, int loadMibPerSecond) {
+    /** One that has nothing to do. */
+    public Candidate(OsdId osd, long freeBytes) {
+      this(osd, freeBytes, 0);
+    }
+  }
 
   /**
    * Chooses distinct OSDs, in stripe order.

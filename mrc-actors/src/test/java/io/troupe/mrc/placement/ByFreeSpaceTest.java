@@ -91,4 +91,22 @@ class ByFreeSpaceTest {
     // Six standard deviations of a binomial distribution about three quarters.
     assertThat(first).isBetween(7_240, 7_760);
   }
+
+  /** Of 10,000 files, with as much room as an idle one. */
+  private int filesOfOneWith(int loadMibPerSecond) {
+    List<Candidate> two = candidates(new Random(2), 2);
+    two.set(0, new Candidate(two.get(0).osd(), two.get(1).freeBytes(), loadMibPerSecond));
+    int first = 0;
+    for (long inode = 0; inode < 10_000; inode++) {
+      first += placed(1, two, inode).getFirst().equals(two.get(0).osd()) ? 1 : 0;
+    }
+    return first;
+  }
+
+  @Example
+  void aBusyOsdGetsFewerFilesButNotNone() {
+    assertThat(filesOfOneWith(1)).isBetween(4_600, 5_200);
+    assertThat(filesOfOneWith(64)).isBetween(1_760, 2_240);
+    assertThat(filesOfOneWith(5_000)).isBetween(1_760, 2_240);
+  }
 }

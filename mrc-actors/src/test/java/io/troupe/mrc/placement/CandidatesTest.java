@@ -25,7 +25,21 @@ final class CandidatesTest {
   }
 
   private static ServiceRecord osd(int n) {
-    return new ServiceRecord(node(n), List.of(Role.OSD), "h:" + n, Optional.empty(), 100, 50);
+    return new ServiceRecord(
+        node(n),
+        List.of(Role.OSD),
+        "h:" + n,
+        Optional.empty(),
+        100,
+        50,
+        Optional.empty(),
+        "",
+        Optional.empty(),
+        Optional.empty(),
+        0,
+        0,
+        Optional.empty(),
+        10 * n);
   }
 
   private static OsdSet set(int number, int one, int other) {
@@ -50,5 +64,17 @@ final class CandidatesTest {
     assertThat(Candidates.of(view(set(1, 1, 2), set(2, 2, 3)), 2))
         .extracting(Candidate::osd)
         .containsExactly(OsdId.ofSet(1), OsdId.ofSet(2));
+  }
+
+  @Test
+  void aSetIsAsBusyAsItsBusiestMember() {
+    DirectoryView view = view(set(1, 1, 2), set(2, 3, 2));
+
+    assertThat(Candidates.of(view, 1))
+        .extracting(Candidate::loadMibPerSecond)
+        .containsExactly(10, 20, 30);
+    assertThat(Candidates.of(view, 2))
+        .extracting(Candidate::loadMibPerSecond)
+        .containsExactly(20, 30);
   }
 }

@@ -14,7 +14,7 @@ import picocli.CommandLine.ParentCommand;
     name = "list",
     description =
         "List OSDs: their space, in how many sets of OSDs they keep copies, how many of these they"
-            + " serve, and how much has no other copy.",
+            + " serve, how much has no other copy, and their load.",
     mixinStandardHelpOptions = true)
 final class OsdListCommand implements Callable<Integer> {
   @ParentCommand private @Nullable OsdCommand parent;

@@ -19,11 +19,20 @@ import java.util.Map;
  * @param keepsMetadata its node does: then it cannot be stopped, though it has no content
  */
 record OsdRow(ServiceStatus status, long sets, long serves, boolean keepsMetadata) {
-  private static final String FORMAT = "%-36s  %-7s  %-21s  %-10s %10s %10s %5s %6s  %s%n";
+  private static final String FORMAT = "%-36s  %-7s  %-21s  %-10s %10s %10s %5s %6s  %-10s %s%n";
 
   static final String HEAD =
       FORMAT.formatted(
-          "NODE", "STATUS", "ADDRESS", "ZONE", "CAPACITY", "FREE", "SETS", "SERVES", "ONLY HERE");
+          "NODE",
+          "STATUS",
+          "ADDRESS",
+          "ZONE",
+          "CAPACITY",
+          "FREE",
+          "SETS",
+          "SERVES",
+          "ONLY HERE",
+          "LOAD");
 
   static List<OsdRow> of(DirectoryView view, List<PartitionStatus> told) {
     return view.services().stream()
@@ -95,7 +104,8 @@ record OsdRow(ServiceStatus status, long sets, long serves, boolean keepsMetadat
         ByteSize.show(osd().freeBytes()),
         sets,
         serves,
-        osd().onlyHere().map(OsdRow::show).orElse("?"));
+        osd().onlyHere().map(OsdRow::show).orElse("?"),
+        status.online() ? osd().loadMibPerSecond() + " MiB/s" : "?");
   }
 
   Map<String, Object> json() {
@@ -105,6 +115,9 @@ record OsdRow(ServiceStatus status, long sets, long serves, boolean keepsMetadat
     all.put("drains", status.drains());
     all.put("sets", sets);
     all.put("serves", serves);
+    if (status.online()) {
+      all.put("loadMibPerSecond", osd().loadMibPerSecond());
+    }
     all.put("keepsMetadata", keepsMetadata);
     osd().onlyHere().ifPresent(bytes -> all.put("onlyHereBytes", bytes));
     osd().filesOnlyHere().ifPresent(files -> all.put("onlyHereFiles", files));

@@ -221,6 +221,7 @@ public final class NodeRuntime implements AutoCloseable {
     osd.ifPresent(o -> hostings.add(o.hosting()));
     AtomicReference<@Nullable StreamEndpoint> endpoint = new AtomicReference<>();
     AtomicInteger requestPort = new AtomicInteger();
+    DiskLoad load = new DiskLoad(Path.of("/proc/self/io"), System::nanoTime);
     Entities all =
         Entities.start(
             system,
@@ -233,7 +234,8 @@ public final class NodeRuntime implements AutoCloseable {
                     osd,
                     Optional.ofNullable(endpoint.get()),
                     requestPort.get(),
-                    store),
+                    store,
+                    load),
             hostings);
     directory.started(all);
     Groups groups = Groups.start(system, data.node(), all, LsmStores.get(system).store());
@@ -324,7 +326,8 @@ public final class NodeRuntime implements AutoCloseable {
       Optional<OsdRole> osd,
       Optional<StreamEndpoint> endpoint,
       int requestPort,
-      StoreWatch store) {
+      StoreWatch store,
+      DiskLoad load) {
     try {
       var disk = java.nio.file.Files.getFileStore(data.root());
       long capacity = osd.isPresent() ? osd.get().capacityBytes() : disk.getTotalSpace();
@@ -349,7 +352,8 @@ public final class NodeRuntime implements AutoCloseable {
           osd.flatMap(OsdRole::filesOnlyHere),
           osd.map(o -> o.found().damagedObjects()).orElse(0),
           requestPort,
-          osd.flatMap(OsdRole::whyItStays));
+          osd.flatMap(OsdRole::whyItStays),
+          osd.isPresent() ? load.mibPerSecond() : 0);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot tell the free space of " + data.root(), e);
     }

@@ -48,7 +48,11 @@ final class OsdCommandTest {
             Optional.empty(),
             "",
             Optional.of(onlyHere),
-            Optional.of(files)),
+            Optional.of(files),
+            0,
+            0,
+            Optional.empty(),
+            10 * number),
         online,
         0);
   }
@@ -104,14 +108,18 @@ final class OsdCommandTest {
                 + String.join("", OsdRow.of(view, served(100)).stream().map(OsdRow::text).toList()))
         .isEqualToNormalizingNewlines(
             """
-            NODE                                  STATUS   ADDRESS                ZONE         CAPACITY       FREE  SETS SERVES  ONLY HERE
-            00000000-0000-0000-0000-000000000001  drains   h1:2551                              8.0 GiB    6.0 GiB     1      0  3.0 MiB
-            00000000-0000-0000-0000-000000000002  online   h2:2551                              8.0 GiB    6.0 GiB     1      1  0 B
-            00000000-0000-0000-0000-000000000003  offline  h3:2551                              8.0 GiB    6.0 GiB     1      0  little
-            00000000-0000-0000-0000-000000000004  empty    h4:2551                              8.0 GiB    6.0 GiB     0      0  0 B
+            NODE                                  STATUS   ADDRESS                ZONE         CAPACITY       FREE  SETS SERVES  ONLY HERE  LOAD
+            00000000-0000-0000-0000-000000000001  drains   h1:2551                              8.0 GiB    6.0 GiB     1      0  3.0 MiB    10 MiB/s
+            00000000-0000-0000-0000-000000000002  online   h2:2551                              8.0 GiB    6.0 GiB     1      1  0 B        20 MiB/s
+            00000000-0000-0000-0000-000000000003  offline  h3:2551                              8.0 GiB    6.0 GiB     1      0  little     ?
+            00000000-0000-0000-0000-000000000004  empty    h4:2551                              8.0 GiB    6.0 GiB     0      0  0 B        40 MiB/s
             """);
     assertThat(Json.of(OsdRow.of(view, served(100)).getFirst().json()))
-        .contains("\"status\":\"drains\"", "\"sets\":1", "\"onlyHereFiles\":7");
+        .contains(
+            "\"status\":\"drains\"",
+            "\"sets\":1",
+            "\"onlyHereFiles\":7",
+            "\"loadMibPerSecond\":10");
   }
 
   @Test

@@ -40,6 +40,9 @@ final class ViewHistory {
    */
   private static final long BYTES_PER_SERVICE = 16L << 20;
 
+  /** Load counts as changed when it differs by more than this part: it is never steady. */
+  private static final int PART_OF_LOAD = 4;
+
   private final Changes<NodeId, ServiceStatus> services =
       new Changes<>(s -> s.record().node(), this::isSame);
   private final Changes<VolumeId, VolumeRecord> volumes =
@@ -125,6 +128,8 @@ final class ViewHistory {
         && DirectoryCore.sameService(before, after)
         && before.filesOnlyHere().equals(after.filesOnlyHere())
         && before.stays().equals(after.stays())
+        && Math.abs(before.loadMibPerSecond() - after.loadMibPerSecond())
+            <= before.loadMibPerSecond() / PART_OF_LOAD
         && Math.abs(before.freeBytes() - after.freeBytes())
             <= Math.min(
                 BYTES_PER_SERVICE * numberOfServices,

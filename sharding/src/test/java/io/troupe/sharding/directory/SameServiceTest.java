@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Test;
 
 /** What a service registers anew has to reach everybody: a part that is not compared does not. */
 final class SameServiceTest {
-  private static final Set<String> LOAD = Set.of("freeBytes", "filesOnlyHere", "stays");
+  private static final Set<String> LOAD =
+      Set.of("freeBytes", "filesOnlyHere", "stays", "loadMibPerSecond");
 
   private static final ServiceRecord ONE =
       new ServiceRecord(
@@ -51,7 +52,8 @@ final class SameServiceTest {
           Optional.of(2L),
           2,
           2,
-          Optional.of("its disk fails"));
+          Optional.of("its disk fails"),
+          2);
 
   @Test
   void allButLoadCounts() throws Exception {

@@ -9,6 +9,7 @@ import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
@@ -160,5 +161,46 @@ final class ViewHistoryTest {
               0));
     }
     return all;
+  }
+
+  @Test
+  void loadIsToldWhenItHasChangedByAQuarter() {
+    assertThat(tellsLoad(100, 120)).isFalse();
+    assertThat(tellsLoad(100, 80)).isFalse();
+    assertThat(tellsLoad(100, 130)).isTrue();
+    assertThat(tellsLoad(0, 1)).isTrue();
+    assertThat(tellsLoad(1, 0)).isTrue();
+  }
+
+  private static boolean tellsLoad(int before, int after) {
+    ViewHistory history = new ViewHistory();
+    history.begin(1);
+    history.note(busy(before), List.of(), Optional.empty(), 1);
+    ViewVersion known = history.view().version();
+    history.note(busy(after), List.of(), Optional.empty(), 1);
+    return !history.view().version().equals(known);
+  }
+
+  private static List<ServiceStatus> busy(int load) {
+    ServiceRecord r = service(1, true, 0).record();
+    return List.of(
+        new ServiceStatus(
+            new ServiceRecord(
+                r.node(),
+                r.roles(),
+                r.address(),
+                r.stream(),
+                1,
+                1,
+                Optional.empty(),
+                "",
+                Optional.empty(),
+                Optional.empty(),
+                0,
+                0,
+                Optional.empty(),
+                load),
+            true,
+            0));
   }
 }
