@@ -1,0 +1,77 @@
+package io.troupe.node.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.gateway.client.TroupeClient;
+import io.troupe.gateway.client.TroupeFile;
+import io.troupe.gateway.client.TroupeVolume;
+import io.troupe.gateway.fs.VolumeFileSystem;
+import io.troupe.testkit.Eventually;
+import java.nio.ByteBuffer;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * An OSD that comes later brings a set, which gets files, and whose master counts them when a copy
+ * is missing. Only with {@code -Dtroupe.test.long=true}: the directory waits a minute.
+ */
+@EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+final class GrownClusterTest {
+  private static final Duration LIMIT = Duration.ofMinutes(2);
+
+  @TempDir Path dir;
+  private int made;
+
+  private static <T> T await(CompletionStage<T> stage) throws Exception {
+    return stage.toCompletableFuture().get(60, TimeUnit.SECONDS);
+  }
+
+  @Test
+  void aFourthOsdBringsAFourthSet() throws Exception {
+    try (ContentCluster cluster = new ContentCluster(dir)) {
+      for (int i = 1; i <= 3; i++) {
+        cluster.osd(i);
+      }
+      cluster.makeVolume();
+      TroupeProcess fourth = cluster.osd(4);
+      try (TroupeClient troupe = cluster.connect();
+          TroupeVolume volume = await(troupe.openVolume("safe"));
+          VolumeFileSystem fs = await(troupe.openFileSystem("safe"))) {
+        Eventually.holds(
+            "a fourth set has begun",
+            LIMIT,
+            () -> await(troupe.status()).set(4).filter(s -> !s.begins()).isPresent());
+        Eventually.holds(
+            "it gets a file",
+            LIMIT,
+            () -> await(fs.describe(newFile(volume))).orThrow().contains("set 4 of OSDs"));
+
+        fourth.kill();
+
+        Eventually.holds(
+            "its files are counted",
+            LIMIT,
+            () ->
+                cluster
+                    .verb("\"copies\"", "status", "--json")
+                    .matches("(?s).*\"endangeredFiles\":[1-9].*"));
+        assertThat(cluster.verb("(degraded)", "status"))
+            .containsPattern("with up to [1-9]\\d* file");
+      }
+    }
+  }
+
+  /** Returns its inode. */
+  private long newFile(TroupeVolume volume) throws Exception {
+    try (TroupeFile file = await(volume.create("/file" + made++))) {
+      assertThat(await(file.write(ByteBuffer.allocate(100), 0))).isEqualTo(100);
+      var unused = await(file.flush());
+      return await(file.stat()).inode();
+    }
+  }
+}
