@@ -3,7 +3,8 @@ package io.troupe.actors.directory;
 /**
  * What processes say to each other and store, as a number: each version of Troupe speaks all up to
  * its {@link #NEWEST}. A cluster uses the highest that every node knows, those that are away
- * included, and never a lower one again ({@link DirectoryView#protocol()}).
+ * included, and never a lower one again ({@link DirectoryView#protocol()}). One that is only a
+ * gateway counts no more when it was away for {@code troupe.osd.replace-after}.
  *
  * <p>A record that only gains {@link io.troupe.actors.serialization.Added} components needs no new
  * number. A new message, a new kind of a sealed type and a new stored format do: they are sent and

@@ -145,9 +145,19 @@ final class DirectoryCore {
             : now;
     heard.put(service.node(), new Heard(service, now, since));
     boolean same = state.services().stream().anyMatch(s -> sameService(s, service));
-    DirectoryState next = (same ? state : state.with(service)).withSpokenProtocol();
+    DirectoryState next =
+        (same ? state : state.with(service)).withSpokenProtocol(s -> hasEnded(s, now));
     return Result.ok(
         same && next.protocol() == state.protocol() ? Optional.empty() : Optional.of(next));
+  }
+
+  /**
+   * A mount of an earlier version was a node, and nobody says when it ends. It keeps nothing, so
+   * that it is waited for no longer than an OSD is; should it come back it has to be upgraded.
+   */
+  private boolean hasEnded(ServiceRecord s, Instant now) {
+    return s.roles().equals(List.of(Role.GATEWAY))
+        && silence(s.node(), now).compareTo(limits.replaceAfter()) > 0;
   }
 
   /**

@@ -16,6 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
@@ -155,11 +156,15 @@ public record DirectoryState(
     return new DirectoryState(services, volumes, Optional.of(others), protocol, sets, draining);
   }
 
-  /** With the newest that all its nodes speak. One that is away has to understand it later. */
-  DirectoryState withSpokenProtocol() {
+  /**
+   * With the newest that all its nodes speak. One that is away has to understand it later.
+   *
+   * @param hasEnded whether one is not expected back
+   */
+  DirectoryState withSpokenProtocol(Predicate<ServiceRecord> hasEnded) {
     int spoken =
         services.stream()
-            .filter(s -> !s.isGivenUp())
+            .filter(s -> !s.isGivenUp() && !hasEnded.test(s))
             .mapToInt(ServiceRecord::protocol)
             .min()
             .orElse(protocol);

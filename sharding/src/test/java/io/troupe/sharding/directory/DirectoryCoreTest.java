@@ -112,6 +112,18 @@ final class DirectoryCoreTest {
   }
 
   @Test
+  void aMountThatHasEndedHoldsNoProtocolBackButAnOsdDoes() {
+    beat(service(1, 10, Role.GATEWAY));
+    beat(speaking(2, 2));
+    beat(speaking(3, 3));
+    Instant later = NOW.plus(LIMITS.replaceAfter());
+
+    assertThat(core.heartbeat(state, speaking(3, 3), later).orThrow()).isEmpty();
+    assertThat(core.heartbeat(state, speaking(3, 3), later.plusSeconds(1)).orThrow())
+        .hasValueSatisfying(next -> assertThat(next.protocol()).isEqualTo(2));
+  }
+
+  @Test
   void anOsdDrainsOnlyWhereNewFilesFindOthers() {
     for (int n = 1; n <= 3; n++) {
       ServiceRecord s = service(n, 500, Role.OSD, Role.MRC);
