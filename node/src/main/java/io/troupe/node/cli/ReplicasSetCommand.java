@@ -1,22 +1,26 @@
 package io.troupe.node.cli;
 
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.errors.Done;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Errno;
-import io.troupe.actors.errors.FsException;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.ReplicasStatus;
+import io.troupe.actors.fs.Attributes;
 import io.troupe.gateway.client.TroupeVolume;
+import io.troupe.gateway.fs.VolumeFileSystem;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.Stream;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -35,6 +39,11 @@ import picocli.CommandLine.ParentCommand;
 final class ReplicasSetCommand implements Callable<Integer> {
   /** Small files take some commits each, one after the other. */
   private static final int FILES_AT_ONCE = 32;
+
+  /** A small file moves in some commits; a large one takes as long as it takes. */
+  private static final long FIRST_LOOK_MILLIS = 20;
+
+  private static final long LAST_LOOK_MILLIS = 500;
 
   private static final long SHOW_NANOS = 1_000_000_000L;
 
@@ -58,9 +67,9 @@ final class ReplicasSetCommand implements Callable<Integer> {
   @Option(names = "--json", description = "for machines")
   private boolean json;
 
+  private final Semaphore free = new Semaphore(FILES_AT_ONCE);
   private final AtomicLong done = new AtomicLong();
   private final AtomicLong directories = new AtomicLong();
-  private final AtomicLong gone = new AtomicLong();
   private final AtomicLong failed = new AtomicLong();
   private final AtomicLong copiedBytes = new AtomicLong();
   private final AtomicLong shownAt = new AtomicLong(System.nanoTime());
@@ -80,20 +89,23 @@ final class ReplicasSetCommand implements Callable<Integer> {
             .orElseThrow(() -> new CommandFailure(path + " is in no mounted Troupe volume"));
     try (Outside troupe =
             Outside.connect(cluster, ReplicasCommand.of(parent).load(ConfigFactory.empty()));
-        TroupeVolume volume = troupe.await(troupe.client().openVolume(mount.volume()))) {
-      requireSame(troupe, volume, mount, real);
-      Semaphore free = new Semaphore(FILES_AT_ONCE);
-      try (Stream<Path> all = Files.walk(real, recursive ? Integer.MAX_VALUE : 0)) {
-        for (Path p : (Iterable<Path>) all::iterator) {
-          if (Files.isDirectory(p, LinkOption.NOFOLLOW_LINKS)) {
-            change(volume, mount, p);
-          } else if (Files.isRegularFile(p, LinkOption.NOFOLLOW_LINKS)) {
-            free.acquire();
-            begin(volume, mount, p, free);
-          }
-        }
-      } catch (UncheckedIOException e) {
-        throw e.getCause();
+        TroupeVolume volume = troupe.await(troupe.client().openVolume(mount.volume()));
+        VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(mount.volume()))) {
+      Attributes top = same(troupe, volume, mount, real);
+      requireProtocol(
+          troupe.await(troupe.client().status()),
+          top.isDirectory() ? Protocol.DIRECTORY_REPLICAS : Protocol.MOVES);
+      var unused = troupe.ask(() -> fs.prepareReplicas(copies)).orThrow();
+      if (!top.isDirectory()) {
+        begin(fs, top.inode(), real.toString());
+      } else if (recursive) {
+        new TreeWalk(
+                fs::readDirectory,
+                (inode, name) -> change(fs, inode, name),
+                (inode, name) -> begin(fs, inode, name))
+            .from(top.inode(), real.toString());
+      } else {
+        change(fs, top.inode(), real.toString());
       }
       free.acquire(FILES_AT_ONCE);
     }
@@ -102,66 +114,74 @@ final class ReplicasSetCommand implements Callable<Integer> {
   }
 
   /** A mount may show a part of a volume, or that of another cluster. */
-  private static void requireSame(
+  private static Attributes same(
       Outside troupe, TroupeVolume volume, MountTable.Mount mount, Path real)
       throws IOException, InterruptedException {
     Object inode = Files.getAttribute(real, "unix:ino");
-    if (!inode.equals(troupe.await(volume.stat(within(mount, real))).inode())) {
+    Attributes known = troupe.await(volume.stat("/" + mount.directory().relativize(real)));
+    if (!inode.equals(known.inode())) {
       throw new CommandFailure(
           real + " is not what the cluster knows by that path; --node names the right one");
     }
+    return known;
   }
 
-  private static String within(MountTable.Mount mount, Path real) {
-    return "/" + mount.directory().relativize(real);
+  /** Said once, and of whom: a mount that has ended is registered still, and easily overlooked. */
+  static void requireProtocol(DirectoryView view, int needed) {
+    if (view.protocol() < needed) {
+      throw new CommandFailure(
+          "some nodes run an earlier version of Troupe: %s; upgrade them, or troupe give-up those that are gone for good"
+              .formatted(
+                  view.services().stream()
+                      .filter(s -> !s.record().isGivenUp() && s.record().protocol() < needed)
+                      .map(s -> s.record().address() + (s.online() ? "" : " (offline)"))
+                      .collect(Collectors.joining(", "))));
+    }
   }
 
-  private void begin(TroupeVolume volume, MountTable.Mount mount, Path file, Semaphore free) {
-    AtomicLong before = new AtomicLong();
+  private void begin(VolumeFileSystem fs, long inode, String name) throws InterruptedException {
+    free.acquire();
+    follow(fs, inode, name, 0, FIRST_LOOK_MILLIS);
+  }
+
+  /** Asks again and again: that is what has the next part of a striped file begin. */
+  private void follow(
+      VolumeFileSystem fs, long inode, String name, long copiedBefore, long pauseMillis) {
     var unused =
-        volume
-            .setReplicas(
-                within(mount, file),
-                copies,
-                status -> {
-                  long now = status.copiedBytes();
-                  copiedBytes.addAndGet(Math.max(0, now - before.getAndSet(now)));
-                  show();
-                })
-            .whenComplete(
-                (result, failure) -> {
-                  ended(file, done, result, failure);
+        outcome(fs.setReplicas(inode, copies))
+            .thenAccept(
+                result -> {
+                  if (result instanceof Result.Ok<ReplicasStatus>(ReplicasStatus now)) {
+                    copiedBytes.addAndGet(Math.max(0, now.copiedBytes() - copiedBefore));
+                    show();
+                    if (!now.isDone()) {
+                      long next = Math.min(2 * pauseMillis, LAST_LOOK_MILLIS);
+                      CompletableFuture.delayedExecutor(pauseMillis, TimeUnit.MILLISECONDS)
+                          .execute(() -> follow(fs, inode, name, now.copiedBytes(), next));
+                      return;
+                    }
+                  }
+                  ended(name, done, result);
                   free.release();
                 });
   }
 
   /** Done before its files are listed: those that are made meanwhile have to be right, too. */
-  private void change(TroupeVolume volume, MountTable.Mount mount, Path directory) {
-    Done ignored =
-        volume
-            .setNewFileReplicas(within(mount, directory), copies)
-            .handle(
-                (result, failure) -> {
-                  ended(directory, directories, result, failure);
-                  return Done.DONE;
-                })
-            .toCompletableFuture()
-            .join();
+  private void change(VolumeFileSystem fs, long inode, String name) throws InterruptedException {
+    ended(name, directories, TreeWalk.await(outcome(fs.setNewFileReplicas(inode, copies))));
   }
 
-  private void ended(
-      Path file, AtomicLong done, @Nullable Done result, @Nullable Throwable failure) {
-    Throwable why =
-        failure instanceof CompletionException && failure.getCause() != null
-            ? failure.getCause()
-            : failure;
-    if (result != null) {
+  /** What goes wrong with one file ends no other. */
+  private static <T> CompletionStage<Result<T>> outcome(CompletionStage<Result<T>> asked) {
+    return asked.exceptionally(e -> Result.failed(Errno.EIO, String.valueOf(e.getMessage())));
+  }
+
+  private void ended(String name, AtomicLong done, Result<?> result) {
+    if (!(result instanceof Result.Failed<?> f)) {
       done.incrementAndGet();
-    } else if (why instanceof FsException e && e.errno() == Errno.ENOENT) {
-      gone.incrementAndGet(); // somebody has removed it meanwhile
-    } else {
+    } else if (!TreeWalk.isGone(f)) {
       failed.incrementAndGet();
-      System.err.println("troupe: " + file + ": " + (why == null ? "" : why.getMessage()));
+      System.err.println("troupe: " + TreeWalk.failure(name, f).getMessage());
     }
   }
 

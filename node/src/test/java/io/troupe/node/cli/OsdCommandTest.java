@@ -1,6 +1,7 @@
 package io.troupe.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.DirectoryView;
@@ -120,6 +121,15 @@ final class OsdCommandTest {
             "\"sets\":1",
             "\"onlyHereFiles\":7",
             "\"loadMibPerSecond\":10");
+  }
+
+  @Test
+  void copiesThatHaveToWaitForAnUpgradeNameWhom() {
+    DirectoryView view = view(with(osd(1, false, 0, 0), 2));
+
+    ReplicasSetCommand.requireProtocol(view, view.protocol());
+    assertThatThrownBy(() -> ReplicasSetCommand.requireProtocol(view, view.protocol() + 1))
+        .hasMessageContaining("h1:2551 (offline), h2:2551; upgrade them, or troupe give-up");
   }
 
   @Test

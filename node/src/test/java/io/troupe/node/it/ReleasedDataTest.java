@@ -69,7 +69,7 @@ final class ReleasedDataTest {
         ReleasedDataTest.class.getResourceAsStream("/released/" + name), name);
   }
 
-  private static List<String> promised(String listing) throws IOException {
+  static List<String> promised(String listing) throws IOException {
     try (InputStream tree = resource(listing)) {
       return new String(tree.readAllBytes(), java.nio.charset.StandardCharsets.US_ASCII)
           .lines()
