@@ -18,7 +18,12 @@ public final class Candidates {
     return replicas == 1
         ? view.online(Role.OSD).stream()
             .filter(s -> !s.drains())
-            .map(s -> new Candidate(OsdId.of(s.record().node()), s.record().freeBytes()))
+            .map(
+                s ->
+                    new Candidate(
+                        OsdId.of(s.record().node()),
+                        s.record().freeBytes(),
+                        s.record().loadMibPerSecond()))
             .toList()
         : sets(view, replicas);
   }
@@ -30,7 +35,10 @@ public final class Candidates {
         : replicas == 1 && view.service(osd.node()).filter(ServiceStatus::drains).isEmpty();
   }
 
-  /** Those of so many members of which most are there; all of them have to have room. */
+  /**
+   * Those that have begun, of so many members of which most are there; all of them have to have
+   * room.
+   */
   private static List<Candidate> sets(DirectoryView view, int replicas) {
     List<Candidate> candidates = new ArrayList<>();
     for (OsdSet set : view.sets()) {
@@ -39,10 +47,12 @@ public final class Candidates {
               .flatMap(n -> view.service(n).stream())
               .filter(ServiceStatus::online)
               .toList();
-      if (set.keepers().wanted().size() == replicas
+      if (!set.begins()
+          && set.keepers().wanted().size() == replicas
           && 2 * online.size() > set.keepers().members().size()) {
         long free = online.stream().mapToLong(s -> s.record().freeBytes()).min().orElse(0);
-        candidates.add(new Candidate(set.osd(), free));
+        int load = online.stream().mapToInt(s -> s.record().loadMibPerSecond()).max().orElse(0);
+        candidates.add(new Candidate(set.osd(), free, load));
       }
     }
     return candidates;
