@@ -73,7 +73,10 @@ public final class Node {
 
   /** Starts the process and does not wait for it. */
   public void launch() throws IOException {
-    began = Files.exists(log) ? Files.size(log) : 0;
+    began = logged();
+    if (!Files.exists(log)) { // it is read before the process has got to that
+      Files.createFile(log);
+    }
     process = starter.start(command, log);
   }
 
