@@ -177,6 +177,7 @@ final class Master {
   void onMismatch(MemberId from, long tryAfter, long now) {
     Progress progress = others.get(from);
     if (progress != null && tryAfter + 1 < progress.next) {
+      progress.hasAtMost(tryAfter, now);
       progress.startAfter(tryAfter);
       if (progress.room) {
         ship(from, progress, now);

@@ -49,6 +49,19 @@ final class Progress {
     startAfter(start);
   }
 
+  /**
+   * Less than it has said before, where its disk was restored from a backup: it would refuse all
+   * that is sent for ever, and count for entries that it lacks. Where the answer is merely late its
+   * next one puts that right.
+   */
+  void hasAtMost(long index, long now) {
+    if (index < match) {
+      match = index;
+      committed = Math.min(committed, index);
+      owesSince = now;
+    }
+  }
+
   void matched(long index) {
     match = Math.max(match, index);
     next = Math.max(next, match + 1);

@@ -14,7 +14,10 @@ import java.util.Random;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Members some of which have no room: what frees some is taken all the time. */
+/**
+ * Members some of which have no room, or get a disk from a backup: what frees room is taken all the
+ * time.
+ */
 final class FullDisksTest {
   private static final long MILLI = 1_000_000;
   private static final long STEP = 10 * MILLI;
@@ -148,6 +151,20 @@ final class FullDisksTest {
     rejected = 0;
     int asked = pass(60 * SECOND, true);
     assertThat(rejected).as("deletes refused").isLessThan(asked / 10);
+  }
+
+  @Test
+  void aMemberWhoseLogHasBecomeShorterCatchesUpThoughNothingIsWritten() {
+    begin(3);
+    pass(2 * SECOND, true);
+    pass(SECOND, false);
+
+    member(id(1)).restore(5);
+    pass(5 * SECOND, false);
+
+    assertThat(member(id(1)).core().committed())
+        .isGreaterThan(SECOND)
+        .isEqualTo(member(id(0)).core().last().index());
   }
 
   @Test

@@ -72,6 +72,31 @@ final class MasterTest {
     assertThat(state.takeEffects()).containsExactly(new LogEffect.ShipSnapshot(late, EPOCH));
   }
 
+  @Test
+  void whoHasLostWhatTheLogHasDroppedGetsASnapshot() {
+    dropAll();
+
+    master.onMismatch(OTHER, 1, now);
+
+    assertThat(master.match(OTHER)).contains(1L);
+    assertThat(state.takeEffects()).containsExactly(new LogEffect.ShipSnapshot(OTHER, EPOCH));
+  }
+
+  @Test
+  void nothingIsCommittedOnWhatAMemberHasLost() {
+    master.onAppended(OTHER, new LogMessage.Appended(EPOCH, 1, 0, true), now);
+    persistAll();
+    master.onPropose(new LogEntry.Batch(new byte[0]), now);
+    master.onAppended(OTHER, new LogMessage.Appended(EPOCH, 2, 1, true), now);
+
+    master.onMismatch(OTHER, 1, now);
+    persistAll();
+    assertThat(state.committed()).isEqualTo(1);
+
+    master.onAppended(OTHER, new LogMessage.Appended(EPOCH, 2, 1, true), now);
+    assertThat(state.committed()).isEqualTo(2);
+  }
+
   /** The one that has died had everything, too. */
   @Test
   void handsOverToAMemberThatIsThere() {

@@ -83,6 +83,13 @@ final class SimMember {
     leaseHeld = false;
   }
 
+  /** It is started with the log as that was when it ended at an index. */
+  void restore(long last) {
+    writes.clear();
+    disk.log.tailMap(last, false).clear();
+    start();
+  }
+
   /** The newest epoch that it promised, as a crash would leave it. */
   long promisedOnDisk() {
     return disk.promised;
