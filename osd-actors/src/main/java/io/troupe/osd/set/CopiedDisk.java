@@ -110,9 +110,20 @@ public final class CopiedDisk implements BlockDisk {
     return all;
   }
 
-  /** What this node's copy is known by. */
-  long ownIdentity() throws IOException {
-    return CopyId.of(own);
+  /**
+   * Keeps what is remembered of locations small.
+   *
+   * @param settled nobody writes in front of that any more
+   * @param mostRanges for each member
+   */
+  void coarsen(long settled, int mostRanges) {
+    files.values().forEach(f -> f.coarsen(settled));
+    coverage.coarsen(settled, mostRanges, files::containsKey);
+  }
+
+  /** This node's copy. */
+  BlockDisk own() {
+    return own;
   }
 
   /** Whether this node still has a segment: one in which nothing is needed any more is deleted. */

@@ -54,7 +54,10 @@ final class CopiedFile implements BlockFile {
   /** What a sync under way is about. */
   private long syncingFrom = Long.MAX_VALUE;
 
-  /** What a majority has on disk of what was written since this node serves. */
+  /**
+   * What a majority has on disk of what was written since this node serves, and what was freed in
+   * between.
+   */
   private final Ranges synced = new Ranges();
 
   CopiedFile(int id, BlockFile own, CopiedDisk disk) {
@@ -354,6 +357,11 @@ final class CopiedFile implements BlockFile {
     syncingFrom = Long.MAX_VALUE;
   }
 
+  /** What lies between synced blocks in front of a location was freed: one range does. */
+  synchronized void coarsen(long settled) {
+    synced.coarsen(1, settled);
+  }
+
   synchronized void addSyncedTo(Ranges all) {
     all.addAll(synced);
   }
@@ -378,7 +386,7 @@ final class CopiedFile implements BlockFile {
             .whenComplete(
                 (has, failure) -> {
                   boolean all = failure == null && has;
-                  disk.coverage().answered(member, question, all ? new Ranges() : taken.written());
+                  disk.coverage().answered(member, question, taken.written(), all);
                   vote.said(member, all);
                 });
     return question;

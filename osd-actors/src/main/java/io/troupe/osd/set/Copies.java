@@ -3,6 +3,7 @@ package io.troupe.osd.set;
 import io.troupe.actors.id.NodeId;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -53,6 +54,12 @@ public interface Copies {
 
   /** What the member's copy is known by, see {@link CopyId}. */
   CompletionStage<Long> identity(NodeId member);
+
+  /** What the member's copy says of itself; one of an earlier version says nothing. */
+  CompletionStage<Optional<CopyState>> state(NodeId member);
+
+  /** See {@link CopyState#advance}. */
+  CompletionStage<Void> mark(NodeId member, CopyState seen, CopyState next);
 
   /** Which segments the member has from a number on, in their order; none: there are no more. */
   CompletionStage<List<Integer>> segments(NodeId member, int from);

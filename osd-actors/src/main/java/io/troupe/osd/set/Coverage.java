@@ -2,7 +2,9 @@ package io.troupe.osd.set;
 
 import io.troupe.actors.id.NodeId;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.function.IntPredicate;
 
 /**
  * What each member of a set lacks. Blocks are handed out once, in the order of their locations, so
@@ -47,6 +49,9 @@ final class Coverage {
     long from = ALL;
     Ranges written = new Ranges();
 
+    /** It has got that since its last mark, which would not tell if it had lost it again. */
+    Ranges unmarked = new Ranges();
+
     /** What is being copied. */
     Lack filling = new Lack(ALL, new Ranges());
 
@@ -86,15 +91,11 @@ final class Coverage {
     return asked;
   }
 
-  /**
-   * It has told whether it has everything.
-   *
-   * @param missing what it was to have; empty where it has
-   */
-  synchronized void answered(NodeId member, long question, Ranges missing) {
+  /** It has told whether it has all that it was to have. */
+  synchronized void answered(NodeId member, long question, Ranges written, boolean has) {
     Member m = of(member);
     m.open.remove(question);
-    m.written.addAll(missing);
+    (has ? m.unmarked : m.written).addAll(written);
   }
 
   /**
@@ -171,7 +172,53 @@ final class Coverage {
 
   /** Some of what is being copied is there. */
   synchronized void has(NodeId member, Ranges written) {
+    hasMarked(member, written);
+    of(member).unmarked.addAll(written);
+  }
+
+  /** The same, and its mark has been advanced since. */
+  synchronized void hasMarked(NodeId member, Ranges written) {
     of(member).filling.written().removeAll(written);
+  }
+
+  /** Whether it has got something since its last mark. */
+  synchronized boolean needsMark(NodeId member) {
+    return !of(member).unmarked.isEmpty();
+  }
+
+  /** Its mark is about to be advanced: returns what that covers. */
+  synchronized Ranges takeUnmarked(NodeId member) {
+    Member m = of(member);
+    Ranges taken = m.unmarked;
+    m.unmarked = new Ranges();
+    return taken;
+  }
+
+  /** That has failed. */
+  synchronized void notMarked(NodeId member, Ranges taken) {
+    of(member).unmarked.addAll(taken);
+  }
+
+  /** It was started anew, perhaps with its disk as that was at its last mark. */
+  synchronized void restarted(NodeId member) {
+    lacks(member, takeUnmarked(member));
+  }
+
+  /**
+   * Where a member lacks more than so many ranges it is taken to lack half as many larger ones, one
+   * for each segment at least. See {@link Ranges#coarsen}.
+   *
+   * @param inUse which segments have not been deleted
+   */
+  synchronized void coarsen(long settled, int most, IntPredicate inUse) {
+    for (Member m : members.values()) {
+      for (Ranges ranges : List.of(m.written, m.unmarked)) {
+        if (ranges.size() > most) {
+          ranges.retain(inUse);
+          ranges.coarsen(most / 2, settled);
+        }
+      }
+    }
   }
 
   /** All is there that masters before have written. */

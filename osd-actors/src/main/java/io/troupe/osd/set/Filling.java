@@ -23,9 +23,13 @@ final class Filling {
   static final long BYTES_AT_ONCE = 256L << 20;
 
   /** Where the blocks go. */
-  interface Copy extends StoredBlocks.Target {
+  interface Copy extends StoredBlocks.Target, AutoCloseable {
     /** Whether all that it took since the last sync is durable. */
     boolean sync() throws IOException;
+
+    /** What was not synced may be there or not. */
+    @Override
+    default void close() {}
   }
 
   private final StoredBlocks blocks;

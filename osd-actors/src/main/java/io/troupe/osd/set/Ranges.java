@@ -1,7 +1,11 @@
 package io.troupe.osd.set;
 
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.IntPredicate;
 
 /**
  * A set of numbers, as ranges; those that meet become one. Blocks are handed out one behind the
@@ -72,6 +76,43 @@ final class Ranges {
       left -= n;
     }
     return some;
+  }
+
+  /**
+   * Of locations: closes gaps, the smallest first, until so many ranges are left. Those between
+   * segments stay.
+   *
+   * @param settled so do those that reach behind this: blocks in them may be being written, and
+   *     whoever copied one could put a part of it in the place of the whole
+   */
+  void coarsen(int most, long settled) {
+    if (all.size() <= most) {
+      return;
+    }
+    record Gap(long from, long below) {}
+    List<Gap> gaps = new ArrayList<>();
+    long end = -1;
+    for (Map.Entry<Long, Long> e : all.headMap(settled, true).entrySet()) {
+      if (end >= 0 && segment(end) == segment(e.getKey())) {
+        gaps.add(new Gap(end, e.getKey()));
+      }
+      end = e.getValue();
+    }
+    gaps.sort(Comparator.comparingLong(g -> g.below() - g.from()));
+    gaps.stream().limit(all.size() - most).forEach(g -> add(g.from(), g.below()));
+  }
+
+  /** Of locations: drops those in other segments. */
+  void retain(IntPredicate segments) {
+    all.keySet().removeIf(from -> !segments.test(segment(from)));
+  }
+
+  private static int segment(long location) {
+    return (int) (location >>> 32);
+  }
+
+  int size() {
+    return all.size();
   }
 
   void removeAll(Ranges others) {

@@ -40,13 +40,22 @@ public final class Refill {
   /** It may just be about to say that it has the rest. */
   private static final Duration LAST_ANSWERS = Duration.ofMillis(20);
 
+  /** Of what a member lacks: some 1.5 MiB of memory. */
+  private static final int MOST_RANGES = 16_384;
+
   private final NodeId self;
   private final CopiedDisk disk;
   private final StoredBlocks blocks;
   private final BooleanSupplier goesOn;
 
-  /** By what the members' copies were known last. */
-  private final Map<NodeId, Long> known = new ConcurrentHashMap<>();
+  private final Marks marks;
+  private final int mostRanges;
+
+  /** What the members' copies have said last. */
+  private final Map<NodeId, CopyState> known = new ConcurrentHashMap<>();
+
+  /** They could not be asked last time, and may come back with less than they had. */
+  private final Set<NodeId> missed = ConcurrentHashMap.newKeySet();
 
   /** As what the nodes are members now: who leaves and joins again is another one. */
   private final Map<NodeId, MemberId> joined = new ConcurrentHashMap<>();
@@ -85,12 +94,24 @@ public final class Refill {
    * @param goesOn whether it still does
    */
   public Refill(NodeId self, CopiedDisk disk, StoredBlocks blocks, BooleanSupplier goesOn) {
+    this(self, disk, blocks, goesOn, MOST_RANGES);
+  }
+
+  /**
+   * The same.
+   *
+   * @param mostRanges that are remembered of what a member lacks; beyond them it is given more
+   */
+  public Refill(
+      NodeId self, CopiedDisk disk, StoredBlocks blocks, BooleanSupplier goesOn, int mostRanges) {
     this.self = self;
     this.disk = disk;
     this.blocks = blocks;
     this.goesOn = goesOn;
     this.begin = blocks.end();
     this.endBefore = begin;
+    this.marks = new Marks(self, disk, begin);
+    this.mostRanges = mostRanges;
     disk.filledBy(this);
   }
 
@@ -111,15 +132,20 @@ public final class Refill {
    *
    * @param copy what its copy was known by
    * @param to it had everything in front of that location
+   * @param generation of its mark then; 0 where it had none, or an earlier version has noted this
    */
-  private record Complete(long copy, long to) {
+  private record Complete(long copy, long to, long generation) {
     static Complete decode(byte[] note) {
       ByteBuffer in = ByteBuffer.wrap(note);
-      return new Complete(in.getLong(), in.getLong());
+      return new Complete(in.getLong(), in.getLong(), in.hasRemaining() ? in.getLong() : 0);
     }
 
     byte[] encode() {
-      return ByteBuffer.allocate(2 * Long.BYTES).putLong(copy).putLong(to).array();
+      return ByteBuffer.allocate(3 * Long.BYTES)
+          .putLong(copy)
+          .putLong(to)
+          .putLong(generation)
+          .array();
     }
   }
 
@@ -149,8 +175,24 @@ public final class Refill {
     return disk.notes().read(note(member)).map(Complete::decode);
   }
 
-  private void note(NodeId member, Complete complete) throws IOException {
+  private long notedTo(NodeId member) throws IOException {
+    return noted(member).map(Complete::to).orElse(0L);
+  }
+
+  private void note(NodeId member, CopyState state, long to) throws IOException {
+    Complete complete = new Complete(state.copy(), to, state.generation());
     disk.notes().write(note(member), Optional.of(complete.encode()));
+  }
+
+  /** Returns whether the member has taken it. */
+  private boolean mark(NodeId member, long to) {
+    try {
+      known.put(member, marks.advance(member, stateOf(member), to));
+      return true;
+    } catch (IOException e) {
+      LOG.debug("member={} event=not-marked cause={}", member, e.getMessage());
+      return false;
+    }
   }
 
   /** Whether this node has everything. */
@@ -167,6 +209,7 @@ public final class Refill {
   public boolean isComplete(NodeId member) {
     return isKnown(member)
         && !unsure.contains(member)
+        && !(missed.contains(member) && isThere(member))
         && disk.coverage().isWhole(member)
         && !mayGetMore(member);
   }
@@ -211,8 +254,10 @@ public final class Refill {
     if (steps++ % STEPS_BETWEEN_NOTES == 0) {
       forgetOthers(all());
     }
+    disk.coarsen(Math.min(disk.unsyncedFrom(), end), mostRanges);
     for (NodeId m : all()) {
       if (!isThere(m) || !recognizes(m)) {
+        missed.add(m);
         whole = false;
         continue;
       }
@@ -221,15 +266,26 @@ public final class Refill {
       if (!m.equals(self) && isComplete(self)) {
         tidy(m);
       }
-      Complete before = noted(m).orElse(new Complete(0, Long.MAX_VALUE));
-      long complete = Math.min(Math.min(disk.unsyncedFrom(), end), disk.coverage().first(m));
-      if (!leftOut.containsKey(m) // else the next master is to look for it, too
-          && before.to() < complete
-          && (before.to() < begin || steps % STEPS_BETWEEN_NOTES == 0)) {
-        note(m, new Complete(before.copy(), complete));
+      if (isKnown(m)) {
+        noteProgress(m, Math.min(Math.min(disk.unsyncedFrom(), end), disk.coverage().first(m)));
       }
     }
     return whole;
+  }
+
+  /** On the member's disk first: a mark that says less than the note is of an older state. */
+  private void noteProgress(NodeId member, long complete) throws IOException {
+    long before = notedTo(member);
+    boolean isTime = steps % STEPS_BETWEEN_NOTES == 0;
+    if (!leftOut.containsKey(member) // else the next master is to look for it, too
+        && before < complete
+        && (before < begin || isTime)) {
+      if (mark(member, complete)) {
+        note(member, stateOf(member), complete);
+      }
+    } else if (isTime && disk.coverage().needsMark(member)) {
+      mark(member, before);
+    }
   }
 
   /**
@@ -267,22 +323,25 @@ public final class Refill {
 
   /**
    * Finds out whether a member still has the copy of which something is known. What a master before
-   * has not noted as complete may be missing; of another copy all is.
+   * has not noted as complete may be missing; of another copy all is, of an older state of the same
+   * what lies behind its mark.
    */
   private boolean recognizes(NodeId member) throws IOException {
-    long copy;
+    CopyState state;
     MemberId as = joined.get(member);
     try {
-      copy =
-          member.equals(self)
-              ? disk.ownIdentity()
-              : CopiedFile.await(disk.copies().identity(member));
+      state = marks.read(member);
     } catch (IOException e) {
       return false;
     }
-    if (!Objects.equals(known.get(member), copy)) {
-      begins(member, copy);
+    CopyState before = known.get(member);
+    if (before == null || !state.follows(before)) {
+      begins(member, state, before != null);
+    } else if (state.incarnation() != before.incarnation()) {
+      disk.coverage().restarted(member);
     }
+    known.put(member, state);
+    missed.remove(member);
     unsure.remove(member);
     if (as != null) {
       asked.put(member, as);
@@ -290,7 +349,12 @@ public final class Refill {
     return true;
   }
 
-  private void begins(NodeId member, long copy) throws IOException {
+  /**
+   * Looks up what a member lacks.
+   *
+   * @param wasKnown by another state than it has now
+   */
+  private void begins(NodeId member, CopyState state, boolean wasKnown) throws IOException {
     known.remove(member);
     fillings.remove(member);
     leftOut.remove(member);
@@ -298,18 +362,35 @@ public final class Refill {
     if (!member.equals(self)) {
       disk.coverage().knows(member); // before it is read what has been synced so far
     }
-    Optional<Complete> complete = noted(member).filter(c -> c.copy() == copy);
-    if (complete.isEmpty()) {
-      note(member, new Complete(copy, 0));
-    }
-    long from = complete.map(Complete::to).orElse(0L);
+    long from = completeTo(member, state, wasKnown);
     if (from < (member.equals(self) ? begin : blocks.end())) {
       disk.coverage().lacks(member, from);
     }
     if (!member.equals(self)) { // it may have been no member then, or have had another copy
-      disk.coverage().lacks(member, disk.synced());
+      Ranges synced = disk.synced();
+      synced.remove(0, from);
+      disk.coverage().lacks(member, synced);
     }
-    known.put(member, copy);
+  }
+
+  /** The lower of note and mark; the note says so afterwards, for earlier versions too. */
+  private long completeTo(NodeId member, CopyState state, boolean wasKnown) throws IOException {
+    Optional<Complete> noted = noted(member).filter(c -> c.copy() == state.copy());
+    if (noted.isEmpty()) {
+      note(member, state, 0);
+      return 0;
+    }
+    boolean isOlder = wasKnown || state.generation() < noted.get().generation();
+    if (!isOlder && (state.generation() == 0 || state.completeTo() >= noted.get().to())) {
+      return noted.get().to(); // without a mark it is a copy that earlier versions have kept
+    }
+    if (isOlder) {
+      LOG.warn("objects={} member={} event=copy-is-older", disk.name(), member);
+    }
+    long to = Math.min(noted.get().to(), state.completeTo());
+    FilledNote.remove(disk.notes(), member);
+    note(member, state, to);
+    return to;
   }
 
   /**
@@ -324,6 +405,7 @@ public final class Refill {
         for (NodeId m : List.copyOf(known.keySet())) {
           if (note(m).equals(note)) {
             known.remove(m);
+            missed.remove(m);
             fillings.remove(m);
             leftOut.remove(m);
             FilledNote.remove(disk.notes(), m);
@@ -393,15 +475,15 @@ public final class Refill {
               member.equals(self) ? blocks.fromDisk() : blocks,
               lack.from(),
               member.equals(self) ? begin : blocks.end(),
-              FilledNote.read(disk.notes(), member, copyOf(member), lack.from()));
+              FilledNote.read(disk.notes(), member, stateOf(member).copy(), lack.from()));
       fillings.put(member, filling);
     }
     disk.doneWithout().clear();
-    Ranges given =
-        filling.go(
-            member.equals(self) ? new Filling.Here(disk) : disk.patient(member, goesOn), goesOn);
+    long to = notedTo(member);
+    Filling.Copy copy = member.equals(self) ? new Filling.Here(disk) : disk.patient(member, goesOn);
+    Ranges given = filling.go(Marks.after(copy, () -> mark(member, to)), goesOn);
     filling.without().addAll(disk.doneWithout());
-    disk.coverage().has(member, given);
+    disk.coverage().hasMarked(member, given);
     lack.written().removeAll(given);
     if (!filling.isDone()) {
       noteFilled(member, filling);
@@ -414,7 +496,7 @@ public final class Refill {
     return true;
   }
 
-  private long copyOf(NodeId member) {
+  private CopyState stateOf(NodeId member) {
     return Objects.requireNonNull(known.get(member), "it was not asked for its copy");
   }
 
@@ -427,7 +509,9 @@ public final class Refill {
     filledNotedAt = now;
     Optional<StoredBlocks.Visited> given = filling.given(begin);
     if (given.isPresent()) {
-      new FilledNote(copyOf(member), filling.from(), given.get()).write(disk.notes(), member);
+      note(member, stateOf(member), notedTo(member)); // it does not hold for a generation before
+      new FilledNote(stateOf(member).copy(), filling.from(), given.get())
+          .write(disk.notes(), member);
     }
   }
 

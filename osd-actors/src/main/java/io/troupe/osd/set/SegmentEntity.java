@@ -19,6 +19,8 @@ import io.troupe.osd.store.StoreFailure;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -39,7 +41,10 @@ final class SegmentEntity {
   /** Bytes of an object, as which a part of the segment is asked for. */
   static final int PART = Reference.PART;
 
-  /** There is no such segment: who is asked for it tells about the copy as a whole. */
+  /**
+   * There is no such segment: who is asked for it tells about the copy as a whole. It reads as the
+   * {@link CopyState}; two of them that are written to it advance the mark.
+   */
   static final int NONE = 0;
 
   private static final int SEGMENTS_AT_ONCE = 4096;
@@ -168,6 +173,10 @@ final class SegmentEntity {
       readForClient(t, t.request().referral().get());
       return Behaviors.same();
     }
+    if (command instanceof ObjectTask t && id == NONE) {
+      syncing.execute(() -> aboutCopy(t));
+      return Behaviors.same();
+    }
     if (file == null
         && (command instanceof ObjectTask || !(command instanceof ReplicaCommand.Local))) {
       try {
@@ -209,6 +218,34 @@ final class SegmentEntity {
       case ReplicaCommand.SyncOf s -> refuse(s);
     }
     return Behaviors.same();
+  }
+
+  /** A mark takes of the reserve: a member that is full is to go on counting as complete. */
+  private void aboutCopy(ObjectTask task) {
+    if (!task.answer().begin()) {
+      return;
+    }
+    long now = membership.incarnation();
+    try {
+      if (task.request().kind() == ObjectRequest.Kind.READ) {
+        ByteBuffer state = ByteBuffer.allocate(CopiedFile.BLOCK);
+        CopyState.of(disk, now).encode(state);
+        int length = Math.min(state.capacity(), task.request().lengthBytes());
+        task.answer().ok(MemorySegment.ofArray(state.array()).asSlice(0, length), now);
+        return;
+      }
+      ByteBuffer both = ByteBuffer.wrap(task.payload().toArray(ValueLayout.JAVA_BYTE));
+      Optional<CopyState> seen = CopyState.decode(both);
+      Optional<CopyState> marked = CopyState.decode(both);
+      if (seen.isEmpty() || marked.isEmpty()) {
+        task.answer().failed(Errno.EINVAL, "this is no mark");
+        return;
+      }
+      CopyState.advance(disk, now, seen.get(), marked.get());
+      task.answer().ok(MemorySegment.NULL, now);
+    } catch (IOException e) {
+      task.answer().failed(Errno.EIO, String.valueOf(e.getMessage()));
+    }
   }
 
   /** Which segments there are, as objects of one block each. */

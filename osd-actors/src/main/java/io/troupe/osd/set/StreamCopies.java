@@ -20,6 +20,7 @@ import io.troupe.sharding.Registry;
 import io.troupe.sharding.group.Group;
 import io.troupe.sharding.group.GroupStatus;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -163,8 +164,9 @@ final class StreamCopies implements Copies {
             (int) memory.byteSize(),
             0,
             0);
+    boolean isMark = segment == SegmentEntity.NONE && kind == ObjectRequest.Kind.WRITE;
     CompletionStage<Result<Transfer>> answer =
-        streams.transfer(there.get(), request, memory, PATIENCE);
+        streams.transfer(there.get(), request, memory, isMark ? SYNC_LIMIT : PATIENCE);
     return answer.thenApply(result -> heard(member, result).incarnation());
   }
 
@@ -184,6 +186,21 @@ final class StreamCopies implements Copies {
   @Override
   public CompletionStage<Long> identity(NodeId member) {
     return synced(member, SegmentEntity.NONE, PATIENCE).thenApply(Synced::boot);
+  }
+
+  /** An earlier version reads zeros there. */
+  @Override
+  public CompletionStage<Optional<CopyState>> state(NodeId member) {
+    ByteBuffer block = ByteBuffer.allocate(CopiedFile.BLOCK);
+    return read(member, SegmentEntity.NONE, 0, MemorySegment.ofBuffer(block))
+        .thenApply(done -> CopyState.decode(block));
+  }
+
+  @Override
+  public CompletionStage<Void> mark(NodeId member, CopyState seen, CopyState next) {
+    byte[] both = next.encode(seen.encode(ByteBuffer.allocate(2 * CopyState.BYTES))).array();
+    return write(member, SegmentEntity.NONE, 0, MemorySegment.ofArray(both))
+        .thenAccept(incarnation -> {});
   }
 
   /** An earlier version refuses that, and keeps what it was not told to delete. */

@@ -138,6 +138,31 @@ class CopiedDiskTest {
   }
 
   @Test
+  void remembersLittleOfWhatWasSyncedWhileAMemberIsAway() throws IOException {
+    disk =
+        new CopiedDisk(
+            new SimBlockDisk(1), others, new Nothing(), Duration.ZERO, () -> true, faults::add);
+    others.fails = Optional.of(B);
+    for (int segment = 1; segment <= 10; segment++) {
+      file = disk.create(segment);
+      for (int i = 0; i < 10; i++) {
+        file.write(2L * i * BLOCK, ByteBuffer.wrap(new byte[2 * BLOCK]));
+        file.punch((2L * i + 1) * BLOCK, BLOCK);
+      }
+      file.force();
+      if (segment < 9) {
+        disk.delete(segment);
+      }
+    }
+    assertThat(disk.synced().size()).isEqualTo(20);
+
+    disk.coarsen(CopiedFile.location(10, 14 * BLOCK), 4);
+
+    assertThat(disk.synced().size()).as("two lie where somebody may write").isEqualTo(4);
+    assertThat(disk.coverage().beginFilling(B).written()).hasToString(disk.synced().toString());
+  }
+
+  @Test
   void copiesNoHoles() throws IOException {
     byte[] bytes = new byte[8 * BLOCK];
     Arrays.fill(bytes, (byte) 7);
@@ -305,6 +330,16 @@ class CopiedDiskTest {
     @Override
     public CompletionStage<Long> identity(NodeId member) {
       return CompletableFuture.completedFuture(1L);
+    }
+
+    @Override
+    public CompletionStage<Optional<CopyState>> state(NodeId member) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+
+    @Override
+    public CompletionStage<Void> mark(NodeId member, CopyState seen, CopyState next) {
+      return CompletableFuture.completedFuture(null);
     }
 
     @Override

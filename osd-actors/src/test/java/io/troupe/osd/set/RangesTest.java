@@ -39,6 +39,22 @@ class RangesTest {
         });
   }
 
+  @Test
+  void closesTheSmallestGapsWhereNobodyWrites() {
+    Ranges ranges = new Ranges();
+    for (int from : new int[] {0, 10, 13, 30, 32}) {
+      ranges.add(from, from + 1);
+    }
+
+    ranges.coarsen(4, 31);
+    assertThat(ranges).hasToString("{0=1, 10=14, 30=31, 32=33}");
+    ranges.coarsen(1, 31);
+    assertThat(ranges).hasToString("{0=31, 32=33}");
+    ranges.add(1L << 32, (1L << 32) + 1);
+    ranges.coarsen(1, Long.MAX_VALUE);
+    assertThat(ranges.size()).as("one in each segment").isEqualTo(2);
+  }
+
   private static BitSet numbers(Ranges ranges) {
     BitSet all = new BitSet();
     ranges.forEach(

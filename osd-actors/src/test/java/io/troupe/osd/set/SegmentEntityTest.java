@@ -15,7 +15,9 @@ import io.troupe.osd.replica.ReplicaEntity;
 import io.troupe.osd.store.SimBlockDisk;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -42,40 +44,43 @@ final class SegmentEntityTest {
   private final TestProbe<Result<Synced>> first = kit.createTestProbe();
   private final TestProbe<Result<Synced>> second = kit.createTestProbe();
 
-  private final ActorRef<ReplicaCommand> segment =
-      kit.spawn(
-          SegmentEntity.create(
-              disk,
-              1,
-              syncing::add,
-              Runnable::run,
-              new SegmentEntity.Membership() {
-                @Override
-                public long incarnation() {
-                  return incarnation.get();
-                }
+  private final ActorRef<ReplicaCommand> segment = spawn(1);
 
-                @Override
-                public void used() {
-                  uses.incrementAndGet();
-                }
+  private ActorRef<ReplicaCommand> spawn(int id) {
+    return kit.spawn(
+        SegmentEntity.create(
+            disk,
+            id,
+            syncing::add,
+            Runnable::run,
+            new SegmentEntity.Membership() {
+              @Override
+              public long incarnation() {
+                return incarnation.get();
+              }
 
-                @Override
-                public boolean takes(long load, int bytes) {
-                  return load > 0;
-                }
+              @Override
+              public void used() {
+                uses.incrementAndGet();
+              }
 
-                @Override
-                public void failed() {
-                  incarnation.incrementAndGet();
-                }
+              @Override
+              public boolean takes(long load, int bytes) {
+                return load > 0;
+              }
 
-                @Override
-                public boolean isCurrent() {
-                  return current;
-                }
-              },
-              RESERVE));
+              @Override
+              public void failed() {
+                incarnation.incrementAndGet();
+              }
+
+              @Override
+              public boolean isCurrent() {
+                return current;
+              }
+            },
+            RESERVE));
+  }
 
   @AfterEach
   void stopKit() {
@@ -115,12 +120,20 @@ final class SegmentEntityTest {
 
   /** What a client that was sent here gets. */
   private CompletableFuture<MemorySegment> read(long load) {
+    return ask(
+        segment,
+        new ObjectRequest(ObjectRequest.Kind.READ, new Segment(1, 1).file(), 0, 0, 4096, 0, 0)
+            .with(Optional.of(new Referral(Referral.Step.FETCHES, 1, load))),
+        MemorySegment.NULL);
+  }
+
+  private static CompletableFuture<MemorySegment> ask(
+      ActorRef<ReplicaCommand> entity, ObjectRequest request, MemorySegment payload) {
     CompletableFuture<MemorySegment> answer = new CompletableFuture<>();
-    segment.tell(
+    entity.tell(
         new ObjectTask(
-            new ObjectRequest(ObjectRequest.Kind.READ, new Segment(1, 1).file(), 0, 0, 4096, 0, 0)
-                .with(Optional.of(new Referral(Referral.Step.FETCHES, 1, load))),
-            MemorySegment.NULL,
+            request,
+            payload,
             new Responder() {
               @Override
               public boolean begin() {
@@ -143,6 +156,41 @@ final class SegmentEntityTest {
               }
             }));
     return answer;
+  }
+
+  private CompletableFuture<MemorySegment> askCopy(ObjectRequest.Kind kind, byte[] bytes)
+      throws InterruptedException {
+    var request =
+        new ObjectRequest(
+            kind, new Segment(1, SegmentEntity.NONE).file(), 0, 0, bytes.length, 0, 0);
+    var answer = ask(spawn(SegmentEntity.NONE), request, MemorySegment.ofArray(bytes));
+    Objects.requireNonNull(syncing.poll(30, TimeUnit.SECONDS)).run();
+    return answer;
+  }
+
+  private CopyState state() throws Exception {
+    MemorySegment block = askCopy(ObjectRequest.Kind.READ, new byte[4096]).get();
+    return CopyState.decode(block.asByteBuffer()).orElseThrow();
+  }
+
+  private CompletableFuture<MemorySegment> mark(CopyState seen, CopyState next) throws Exception {
+    ByteBuffer both = next.encode(seen.encode(ByteBuffer.allocate(2 * CopyState.BYTES)));
+    return askCopy(ObjectRequest.Kind.WRITE, both.array());
+  }
+
+  @Test
+  void takesAMarkOnlyInTheStateThatWasSeen() throws Exception {
+    disk.leave(RESERVE);
+    CopyState seen = state();
+    CopyState next = seen.marked(7, 8);
+
+    assertThat(mark(seen, next)).isCompleted();
+    assertThat(mark(seen, seen.marked(9, 10))).isCompletedExceptionally();
+    assertThat(askCopy(ObjectRequest.Kind.WRITE, new byte[3])).isCompletedExceptionally();
+    assertThat(state()).isEqualTo(next);
+
+    incarnation.incrementAndGet();
+    assertThat(mark(next, next.marked(9, 10))).isCompletedExceptionally();
   }
 
   /** A reader may come for what was deleted since he was sent: that is not to come back. */

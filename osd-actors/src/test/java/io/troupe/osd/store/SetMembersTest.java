@@ -13,6 +13,7 @@ import io.troupe.lsm.replicated.MemberId;
 import io.troupe.osd.set.CopiedDisk;
 import io.troupe.osd.set.Copies;
 import io.troupe.osd.set.CopyId;
+import io.troupe.osd.set.CopyState;
 import io.troupe.osd.set.Refill;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -44,6 +45,8 @@ final class SetMembersTest {
   private final SimBlockDisk[] disks = {
     new SimBlockDisk(1), new SimBlockDisk(2), new SimBlockDisk(3)
   };
+
+  private final long[] incarnations = {0, 1, 2};
 
   /** All but the master. */
   private final Map<Integer, Copies.Member> members = new TreeMap<>();
@@ -371,6 +374,153 @@ final class SetMembersTest {
     }
   }
 
+  private void start(int member, SimBlockDisk with) {
+    disks[member] = with;
+    incarnations[member] += disks.length;
+  }
+
+  private void assertHasAll(int member, int objects) throws Exception {
+    assertThat(refill.isComplete(node(member))).isTrue();
+    disks[A] = disks[member];
+    members.clear();
+    serve();
+    for (int o = 0; o < objects; o++) {
+      assertThat(read(o)).isEqualTo(content(o));
+    }
+  }
+
+  @Test
+  void aPlainRestartCopiesWhatCameSinceTheLastMarkAndNoMore() throws Exception {
+    write(10);
+    steps(30);
+    write(1);
+    links.written = 0;
+
+    start(E, disks[E].afterKill());
+    steps(2);
+
+    assertThat(links.written).isEqualTo(OBJECT);
+    assertHasAll(E, 10);
+  }
+
+  @Test
+  void whoIsBackCountsOnlyWhenItWasAsked() throws Exception {
+    write(2);
+    steps(15);
+    SimBlockDisk backup = disks[E].backup();
+    write(3);
+    steps(15);
+    put(E, true, false, true, false);
+    steps(1);
+
+    start(E, backup);
+    put(E, true, true, true, false);
+    assertThat(refill.isComplete(node(E))).isFalse();
+
+    links.written = 0;
+    steps(1);
+    assertThat(links.written).isEqualTo(3L * OBJECT);
+    assertHasAll(E, 3);
+  }
+
+  @Test
+  void aMasterWithAnOlderStateFillsItself() throws Exception {
+    write(2);
+    steps(15);
+    SimBlockDisk backup = disks[A].backup();
+    write(3);
+    steps(15);
+
+    start(A, backup);
+    serve();
+    steps(2);
+
+    assertHasAll(A, 3);
+  }
+
+  @Test
+  void aStateThatIsRestoredBehindTheQuestionGetsNoMark() throws Exception {
+    steps(15);
+    SimBlockDisk backup = disks[E].backup();
+    write(3);
+    links.beforeMark = () -> start(E, backup);
+    steps(15);
+    links.beforeMark = () -> {};
+
+    serve();
+    steps(2);
+
+    assertHasAll(E, 3);
+  }
+
+  @Test
+  void aFillGoesOnAfterARestartAndBeginsAnewWithAnOlderState() throws Exception {
+    int objects = 30;
+    for (int how = 0; how < 3; how++) {
+      SetMembersTest set = new SetMembersTest();
+      set.write(objects);
+      set.serve();
+      set.steps(3);
+      set.put(D, false, true, true, false);
+      set.links.written = 0;
+      set.stopsAt = 10L * OBJECT;
+      set.steps(1);
+      SimBlockDisk backup = set.disks[D].backup();
+      set.stopsAt = 20L * OBJECT;
+      set.steps(1);
+
+      set.start(D, how == 0 ? set.disks[D].afterKill() : backup);
+      set.stopsAt = Long.MAX_VALUE;
+      if (how == 2) {
+        set.serve();
+      }
+      set.steps(2);
+
+      assertThat(set.links.written > (long) objects * OBJECT).isEqualTo(how > 0);
+      set.assertHasAll(D, objects);
+    }
+  }
+
+  @Test
+  void theOriginalLacksWhatItsCopyWasGivenMeanwhile() throws Exception {
+    write(2);
+    steps(15);
+    SimBlockDisk copy = disks[E].backup();
+    write(2);
+    steps(15);
+    SimBlockDisk original = disks[E];
+    start(E, copy);
+    write(3);
+    steps(15);
+
+    start(E, original);
+    steps(2);
+
+    assertHasAll(E, 3);
+  }
+
+  @Test
+  void aMemberOfAnEarlierVersionIsGivenNothingWhenItIsUpgraded() throws Exception {
+    links.areEarlier = true;
+    write(3);
+    steps(30);
+    SimBlockDisk backup = disks[E].backup();
+    links.written = 0;
+
+    links.areEarlier = false;
+    start(E, disks[E].afterKill());
+    serve();
+    steps(2);
+    assertThat(links.written).isZero();
+
+    write(4);
+    steps(30);
+    start(E, backup);
+    serve();
+    steps(2);
+    assertHasAll(E, 4);
+  }
+
   private void spoilOwnCopies() throws IOException {
     for (int segment : disks[A].list()) {
       BlockFile own = disks[A].open(segment);
@@ -424,6 +574,11 @@ final class SetMembersTest {
 
     private int order;
 
+    /** The others are of a version that knows no marks. */
+    boolean areEarlier;
+
+    Runnable beforeMark = () -> {};
+
     /** The first question for a copy is not answered when so much was written. */
     long silentAfter = Long.MAX_VALUE;
 
@@ -461,7 +616,7 @@ final class SetMembersTest {
         int i = of(node);
         boolean isThere = disks[i].list().contains(segment);
         work.on(isThere ? disks[i].open(segment) : disks[i].create(segment));
-        return CompletableFuture.completedFuture((long) i);
+        return CompletableFuture.completedFuture(incarnations[i]);
       } catch (IOException e) {
         return CompletableFuture.failedFuture(e);
       }
@@ -481,11 +636,32 @@ final class SetMembersTest {
     @Override
     public CompletionStage<Long> identity(NodeId node) {
       try {
+        return CompletableFuture.completedFuture(CopyId.of(disks[of(node)]));
+      } catch (IOException e) {
+        return CompletableFuture.failedFuture(e);
+      }
+    }
+
+    @Override
+    public CompletionStage<Void> mark(NodeId node, CopyState seen, CopyState next) {
+      try {
+        beforeMark.run();
+        CopyState.advance(disks[of(node)], incarnations[of(node)], seen, next);
+        return CompletableFuture.completedFuture(null);
+      } catch (IOException e) {
+        return CompletableFuture.failedFuture(e);
+      }
+    }
+
+    @Override
+    public CompletionStage<Optional<CopyState>> state(NodeId node) {
+      try {
         if (written >= silentAfter) {
           silentAfter = Long.MAX_VALUE;
           throw new IOException("no answer");
         }
-        return CompletableFuture.completedFuture(CopyId.of(disks[of(node)]));
+        CopyState state = CopyState.of(disks[of(node)], incarnations[of(node)]);
+        return CompletableFuture.completedFuture(Optional.of(state).filter(s -> !areEarlier));
       } catch (IOException e) {
         return CompletableFuture.failedFuture(e);
       }

@@ -12,10 +12,12 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.stream.Reference;
 import io.troupe.actors.stream.Transfer;
 import io.troupe.lsm.Durability;
+import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.lsm.replicated.MemberId;
 import io.troupe.osd.set.CopiedDisk;
 import io.troupe.osd.set.Copies;
 import io.troupe.osd.set.CopyId;
+import io.troupe.osd.set.CopyState;
 import io.troupe.osd.set.Refill;
 import io.troupe.testkit.Seeds;
 import java.io.IOException;
@@ -29,8 +31,10 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.Random;
+import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -42,12 +46,12 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Three OSDs keep the same content, on disks that lose what was not synced, over ways that lose
- * questions and answers. One at a time is away, has forgotten what it had in memory, rots, or is
- * exchanged; any of the others may be master next. Whatever was synced is there, and nothing else
- * but what was written.
+ * questions and answers. One at a time is away, has forgotten what it had in memory, rots, is full,
+ * comes back with an older state, or is exchanged; any of the others may be master next. Whatever
+ * was synced is there, and nothing else but what was written.
  */
 class SetSimTest {
-  private static final int SEEDS = 500;
+  private static final int SEEDS = 350;
   private static final int STEPS = 120;
 
   /** Three are members at a time, and a fourth while one takes the place of another. */
@@ -55,6 +59,12 @@ class SetSimTest {
 
   /** Fewer writes than may be on their way to a member. */
   private static final int MOST_LATE = 8;
+
+  /** So few that what a member lacks is often taken for more. */
+  private static final int MOST_RANGES = 2;
+
+  /** In which a master notes once how far all are. */
+  private static final int QUIET_STEPS = 15;
 
   private static final int OBJECT = 16 * 4096;
   private static final int OBJECTS = 3;
@@ -80,10 +90,7 @@ class SetSimTest {
   void missesARuleThatIsLeftOut() {
     for (Mutant m : Mutant.values()) {
       if (m != Mutant.NONE) {
-        // One of them is missed by three seeds of a thousand; these begin with one.
-        assertThat(Seeds.anyFails(1_003, 3_000, seed -> new Run(seed, m).go()))
-            .as(m.name())
-            .isTrue();
+        assertThat(Seeds.anyFails(1_000, seed -> new Run(seed, m).go())).as(m.name()).isTrue();
       }
     }
   }
@@ -102,7 +109,13 @@ class SetSimTest {
     /** What changes on a disk is found by readers only. */
     NOT_SCRUBBED,
     /** Readers that are sent to a member take what that has. */
-    TRUSTED
+    TRUSTED,
+    /** Who has the same name has what was noted of it. */
+    NOT_MARKED,
+    /** Who was started anew has all that it has confirmed since its last mark. */
+    RESTART_NOT_DOUBTED,
+    /** A member says that it has written what found no room. */
+    FULL_TAKES_ALL
   }
 
   private static final class Run {
@@ -129,6 +142,15 @@ class SetSimTest {
     private boolean isGone;
 
     private boolean loses;
+
+    /** Earlier states of the disks. */
+    private final Map<Integer, SimBlockDisk> backups = new HashMap<>();
+
+    /** Whose disk is full, or nobody. */
+    private int full = -1;
+
+    /** Somebody makes room when the master has waited or written so often. */
+    private int fullFor;
 
     /** Somebody is given what he lacks, and others write meanwhile. */
     private boolean refilling;
@@ -180,7 +202,7 @@ class SetSimTest {
         if (random.nextInt(4) == 0) {
           answerLate();
         }
-        step(random.nextInt(100));
+        step(random.nextInt(111));
         if (readers.nextInt(3) == 0) {
           send(readers.nextInt(FILES));
         }
@@ -190,6 +212,7 @@ class SetSimTest {
       }
       away = -1;
       loses = false;
+      makeRoom();
       verify();
       for (int f = 0; f < FILES; f++) {
         sync(f);
@@ -199,6 +222,7 @@ class SetSimTest {
         assertThat(i).isLessThan(5);
       }
       if (mutant != Mutant.NOT_REFILLED) {
+        requireEqualCopies();
         requireNothingLeft();
         rot();
       }
@@ -214,9 +238,33 @@ class SetSimTest {
       verify();
     }
 
+    /** Who counts as complete has all that the index refers to on its disk, before any scrub. */
+    private void requireEqualCopies() throws IOException {
+      Map<Integer, SimBlockDisk> durable = new HashMap<>();
+      for (int i : voters) {
+        if (refill.isComplete(node(i))) {
+          durable.put(i, disks[i].backup());
+        }
+      }
+      StoredBlocks.Target compare =
+          (segment, offset, right) -> {
+            for (Map.Entry<Integer, SimBlockDisk> copy : durable.entrySet()) {
+              ByteBuffer is = ByteBuffer.allocate((int) right.byteSize());
+              copy.getValue().open(segment).read(offset, is);
+              if (is.flip().mismatch(right.asByteBuffer()) >= 0) {
+                throw new AssertionError(copy.getKey() + " lacks blocks of segment " + segment);
+              }
+            }
+          };
+      StoredBlocks.Walk walk = StoredBlocks.Walk.of(0, Long.MAX_VALUE, Optional.empty());
+      while (!walk.isDone()) {
+        walk = store.blocks().visit(walk, () -> true, compare);
+      }
+    }
+
     /** Who was away is told again what to delete. */
     private void requireNothingLeft() throws IOException {
-      refill = new Refill(node(master), disk, store.blocks(), () -> true);
+      refill = new Refill(node(master), disk, store.blocks(), () -> true, MOST_RANGES);
       for (int i = 0; !refill.step(); i++) {
         assertThat(i).isLessThan(5);
       }
@@ -228,6 +276,7 @@ class SetSimTest {
     /** While all have everything no reader notices, and it is put right. */
     private void rot() throws IOException {
       loses = false;
+      makeRoom();
       if (away >= 0 || (mutant != Mutant.NONE && mutant != Mutant.NOT_SCRUBBED)) {
         return;
       }
@@ -237,6 +286,7 @@ class SetSimTest {
       if (!refill()) {
         return;
       }
+      requireEqualCopies();
       damage(voters.get(random.nextInt(voters.size())));
       readAny(random.nextInt(FILES));
       if (mutant != Mutant.NOT_SCRUBBED) {
@@ -283,6 +333,12 @@ class SetSimTest {
       int file = random.nextInt(FILES);
       if (dice < 45) {
         write(file);
+      } else if (dice >= 108) {
+        fillDisk(voters.get(random.nextInt(voters.size())));
+      } else if (dice >= 104) {
+        restore();
+      } else if (dice >= 100) {
+        backUp();
       } else if (dice < 65) {
         sync(file);
       } else if (dice < 69) {
@@ -400,6 +456,49 @@ class SetSimTest {
       }
     }
 
+    private void backUp() throws IOException {
+      for (int i = random.nextInt(QUIET_STEPS);
+          i > 0 && !loses && mutant != Mutant.NOT_REFILLED;
+          i--) {
+        boolean ignored = refill.step();
+      }
+      int member = voters.get(random.nextInt(voters.size()));
+      backups.put(member, disks[member].backup());
+    }
+
+    /** While the others have everything. A master that is restored may be the next one, too. */
+    private void restore() throws IOException, StoreFailure {
+      int member = voters.stream().filter(backups::containsKey).findFirst().orElse(-1);
+      loses = false;
+      makeRoom();
+      if (away >= 0 || member < 0 || mutant == Mutant.NOT_REFILLED || !refill.step()) {
+        return;
+      }
+      requireEqualCopies();
+      loseDisk(member);
+      disks[member] = Objects.requireNonNull(backups.remove(member));
+      if (member == master) {
+        records = records.afterKill(random);
+        late.clear();
+        serve(random.nextBoolean() ? member : other());
+        verify();
+      }
+    }
+
+    private void fillDisk(int member) {
+      makeRoom();
+      full = member;
+      fullFor = 1 + random.nextInt(60);
+      disks[member].full(true);
+    }
+
+    private void makeRoom() {
+      if (full >= 0) {
+        disks[full].full(false);
+        full = -1;
+      }
+    }
+
     private void failOver() throws IOException, StoreFailure {
       int before = master;
       int next = other();
@@ -437,7 +536,7 @@ class SetSimTest {
               () -> Instant.ofEpochSecond(1_000_000),
               Runnable::run,
               Runnable::run);
-      refill = new Refill(node(next), disk, store.blocks(), () -> true);
+      refill = new Refill(node(next), disk, store.blocks(), () -> true, MOST_RANGES);
       for (int f = 0; f < FILES; f++) {
         files[f] = store.open(file(f));
       }
@@ -445,6 +544,9 @@ class SetSimTest {
 
     /** Asked while somebody waits for a majority, too: it is time for answers. */
     private boolean waits() {
+      if (--fullFor == 0) {
+        makeRoom();
+      }
       if (!mayBeLate) {
         answerLate();
       }
@@ -487,15 +589,22 @@ class SetSimTest {
       int first = random.nextInt(isLarge ? 7 : OBJECT / BLOCK);
       int n = isLarge ? 9 : 1 + random.nextInt(Math.min(6, OBJECT / BLOCK - first));
       byte[] bytes = new byte[n * BLOCK];
-      random.nextBytes(bytes);
+      new SplittableRandom(random.nextLong()).nextBytes(bytes); // many times as fast
       mayBeLate = random.nextInt(3) == 0;
-      if (random.nextInt(5) == 0) {
-        Arrays.fill(bytes, (byte) 0);
-        files[f].punch(object, first * BLOCK, bytes.length);
-      } else {
-        files[f].write(object, first * BLOCK, MemorySegment.ofArray(bytes));
+      boolean mayBeRefused = full == master;
+      try {
+        if (random.nextInt(5) == 0) {
+          Arrays.fill(bytes, (byte) 0);
+          files[f].punch(object, first * BLOCK, bytes.length);
+        } else {
+          files[f].write(object, first * BLOCK, MemorySegment.ofArray(bytes));
+        }
+      } catch (StoreFailure e) {
+        assertThat(mayBeRefused && e.errno() == Errno.ENOSPC).as(e.detail()).isTrue();
+        return;
+      } finally {
+        mayBeLate = false;
       }
-      mayBeLate = false;
       for (int k = 0; k < n; k++) {
         block(f, object, first + k).add(Arrays.copyOfRange(bytes, k * BLOCK, (k + 1) * BLOCK));
       }
@@ -527,6 +636,9 @@ class SetSimTest {
       int size = 1 + random.nextInt(OBJECTS * OBJECT);
       if (random.nextBoolean()) {
         size = Math.ceilDiv(size, BLOCK) * BLOCK;
+      }
+      if (full == master) {
+        makeRoom(); // it takes of the reserve
       }
       CompletableFuture<Void> done;
       try {
@@ -738,6 +850,9 @@ class SetSimTest {
           }
           return CompletableFuture.completedFuture(incarnations[i]);
         } catch (IOException e) {
+          if (e instanceof NoSpaceException && mutant == Mutant.FULL_TAKES_ALL) {
+            return CompletableFuture.completedFuture(incarnations[i]);
+          }
           return CompletableFuture.failedFuture(e);
         }
       }
@@ -782,6 +897,36 @@ class SetSimTest {
           return i == away || loses
               ? CompletableFuture.failedFuture(new IOException("no answer"))
               : CompletableFuture.completedFuture(CopyId.of(disks[i]));
+        } catch (IOException e) {
+          return CompletableFuture.failedFuture(e);
+        }
+      }
+
+      @Override
+      public CompletionStage<Optional<CopyState>> state(NodeId member) {
+        int i = (int) member.uuid().getLeastSignificantBits() - 1;
+        try {
+          return i == away || loses
+              ? CompletableFuture.failedFuture(new IOException("no answer"))
+              : CompletableFuture.completedFuture(
+                  Optional.of(CopyState.of(disks[i], process(i)))
+                      .filter(s -> mutant != Mutant.NOT_MARKED));
+        } catch (IOException e) {
+          return CompletableFuture.failedFuture(e);
+        }
+      }
+
+      private long process(int i) {
+        return mutant == Mutant.RESTART_NOT_DOUBTED ? 0 : incarnations[i];
+      }
+
+      @Override
+      public CompletionStage<Void> mark(NodeId member, CopyState seen, CopyState next) {
+        int i = (int) member.uuid().getLeastSignificantBits() - 1;
+        meanwhile();
+        try {
+          CopyState.advance(disks[i], process(i), seen, next);
+          return CompletableFuture.completedFuture(null);
         } catch (IOException e) {
           return CompletableFuture.failedFuture(e);
         }

@@ -39,6 +39,9 @@ public final class SimBlockDisk implements BlockDisk {
     byte[] durable = new byte[0];
     List<Write> unforced = new ArrayList<>();
 
+    /** A force has forgotten something: else memory holds what the disk has or is to get. */
+    boolean hasFailed;
+
     /** Blocks that take space. */
     BitSet allocated = new BitSet();
 
@@ -55,6 +58,9 @@ public final class SimBlockDisk implements BlockDisk {
   private TreeMap<Integer, Content> files = new TreeMap<>();
   private final Map<String, byte[]> notes = new HashMap<>();
   private long freeBytes = TOTAL_BYTES;
+
+  /** Nothing more can be written, not even a note. */
+  private boolean isFull;
 
   /** It says that it has synced, and has not. */
   private boolean lies;
@@ -80,6 +86,10 @@ public final class SimBlockDisk implements BlockDisk {
   /** How much it says to have left. */
   public synchronized void leave(long bytes) {
     freeBytes = bytes;
+  }
+
+  synchronized void full(boolean is) {
+    isFull = is;
   }
 
   synchronized void lie() {
@@ -131,6 +141,20 @@ public final class SimBlockDisk implements BlockDisk {
     return next;
   }
 
+  /** What is durable now, as a disk of its own: this one goes on. */
+  synchronized SimBlockDisk backup() {
+    SimBlockDisk backup = next();
+    files.forEach(
+        (id, c) -> {
+          Content kept = new Content();
+          kept.current = c.durable.clone();
+          kept.durable = c.durable.clone();
+          kept.allocated.set(0, Math.ceilDiv(kept.current.length, BLOCK));
+          backup.files.put(id, kept);
+        });
+    return backup;
+  }
+
   private SimBlockDisk next() {
     SimBlockDisk next = new SimBlockDisk(random.nextLong());
     next.notes.putAll(notes);
@@ -138,9 +162,15 @@ public final class SimBlockDisk implements BlockDisk {
     return next;
   }
 
-  /** The durable bytes and every other write: not what a force has failed to write. */
-  private static byte[] written(Content c) {
-    byte[] bytes = Arrays.copyOf(c.durable, Math.max(c.durable.length, c.current.length));
+  /**
+   * The durable bytes and every other write: not what a force has failed to write.
+   *
+   * @param keeps whether the durable bytes are to stay as they are
+   */
+  private static byte[] written(Content c, boolean keeps) {
+    int length = Math.max(c.durable.length, c.current.length);
+    byte[] bytes =
+        keeps || length > c.durable.length ? Arrays.copyOf(c.durable, length) : c.durable;
     for (Write w : c.unforced) {
       System.arraycopy(w.bytes(), 0, bytes, w.offset(), w.bytes().length);
     }
@@ -173,6 +203,12 @@ public final class SimBlockDisk implements BlockDisk {
     return fault;
   }
 
+  /** The same of one that takes room. */
+  private Fault growth() throws IOException {
+    Fault f = operation();
+    return f == Fault.NONE && isFull ? Fault.NO_SPACE : f;
+  }
+
   private void alive() throws IOException {
     if (dead) {
       throw new IOException("the power is gone");
@@ -201,7 +237,7 @@ public final class SimBlockDisk implements BlockDisk {
 
   @Override
   public synchronized void writeNote(String note, byte[] bytes) throws IOException {
-    Fault f = operation();
+    Fault f = growth();
     if (f == Fault.NONE || random.nextBoolean()) {
       notes.put(note, bytes.clone());
     }
@@ -279,7 +315,11 @@ public final class SimBlockDisk implements BlockDisk {
     @Override
     public void write(long offset, ByteBuffer from) throws IOException {
       synchronized (SimBlockDisk.this) {
-        Fault f = operation();
+        boolean isOver =
+            offset + from.remaining() <= content.current.length
+                && content.allocated.nextClearBit((int) (offset / BLOCK)) * (long) BLOCK
+                    >= offset + from.remaining();
+        Fault f = isOver ? operation() : growth();
         byte[] bytes = new byte[from.remaining()];
         from.get(bytes);
         if (f != Fault.NONE) {
@@ -308,7 +348,9 @@ public final class SimBlockDisk implements BlockDisk {
       synchronized (SimBlockDisk.this) {
         int from = (int) Math.min(offset, content.current.length);
         int end = (int) Math.min(offset + into.remaining(), content.current.length);
-        System.arraycopy(written(content), from, content.current, from, end - from);
+        if (content.hasFailed) {
+          System.arraycopy(written(content, true), from, content.current, from, end - from);
+        }
         read(offset, into);
       }
     }
@@ -320,7 +362,8 @@ public final class SimBlockDisk implements BlockDisk {
         if (lies) {
           return;
         }
-        content.durable = f == Fault.NONE ? written(content) : survived(content);
+        content.durable = f == Fault.NONE ? written(content, false) : survived(content);
+        content.hasFailed |= f != Fault.NONE;
         content.unforced = new ArrayList<>();
         fail(f);
       }
