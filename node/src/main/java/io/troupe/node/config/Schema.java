@@ -5,6 +5,7 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueType;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import org.slf4j.Logger;
@@ -175,7 +176,8 @@ final class Schema {
       try {
         switch (this) {
           case DURATION -> {
-            return v.valueType() == ConfigValueType.STRING && !c.getDuration(PROBE).isNegative();
+            Duration time = c.getDuration(PROBE); // only 0 is the same in every unit
+            return time.isZero() || (v.valueType() == ConfigValueType.STRING && time.isPositive());
           }
           case SIZE -> {
             return c.getBytes(PROBE) >= 0;

@@ -77,6 +77,13 @@ final class ConfigurationTest {
   }
 
   @Test
+  void noTimeNeedsNoUnit() {
+    var config = load(Optional.empty(), Map.of("troupe.directory.balance-interval", "0"));
+
+    assertThat(config.getDuration("troupe.directory.balance-interval")).isZero();
+  }
+
+  @Test
   void aSizeMayBeNothing() {
     Config c = load(Optional.empty(), Map.of("troupe.gateway.unsynced-memory", "0"));
 
