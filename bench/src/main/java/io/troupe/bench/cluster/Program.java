@@ -19,6 +19,8 @@ final class Program {
           "--enable-native-access=ALL-UNNAMED",
           "-XX:+UseSerialGC",
           "-XX:FreqInlineSize=50",
+          "-XX:+PerfDisableSharedMem",
+          "-XX:MetaspaceSize=128m",
           "-Xmx512m");
 
   /** Without the compiler that pays off after minutes only. */
