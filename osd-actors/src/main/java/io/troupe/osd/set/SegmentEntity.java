@@ -335,12 +335,15 @@ final class SegmentEntity {
     }
   }
 
-  /** Of the whole segment: a copy is filled in the order of files, not in that of its blocks. */
+  /**
+   * Of the whole segment: a copy is filled in the order of files, not in that of its blocks. What
+   * comes in such amounts is not to push out of memory what clients read.
+   */
   private void writeOut(int writtenBytes) throws IOException {
     waitingBytes += writtenBytes;
     if (waitingBytes >= WRITE_OUT_BYTES) {
       waitingBytes = 0;
-      file().beginWriteOut(0, file().sizeBytes());
+      file().letGo(0, file().sizeBytes());
     }
   }
 

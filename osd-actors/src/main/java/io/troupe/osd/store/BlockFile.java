@@ -65,6 +65,11 @@ public interface BlockFile extends Closeable {
    */
   void beginWriteOut(long offset, long length);
 
+  /** The same, and what has been written out before takes no room in the system's memory. */
+  default void letGo(long offset, long length) {
+    beginWriteOut(offset, length);
+  }
+
   /** Gives a range back to the file system, where that can. It reads as zeros then. */
   void punch(long offset, long length) throws IOException;
 

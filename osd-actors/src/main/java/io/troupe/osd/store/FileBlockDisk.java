@@ -141,6 +141,12 @@ public final class FileBlockDisk implements BlockDisk {
     }
 
     @Override
+    public void letGo(long offset, long length) {
+      file.writeOut(offset, length);
+      file.forget(offset, length);
+    }
+
+    @Override
     public long sizeBytes() throws IOException {
       return file.size();
     }
