@@ -31,7 +31,7 @@ public final class Cluster implements AutoCloseable {
   public enum Layout {
     /** Three nodes with metadata; each process has a host of its own, and may end soon. */
     FOR_FAULTS,
-    /** One with metadata; all are on one host. */
+    /** One with metadata; all are on one host, and nothing moves unless something is lost. */
     FOR_SPEED
   }
 
@@ -106,9 +106,11 @@ public final class Cluster implements AutoCloseable {
   private Node node(String name, String roles, List<String> more) throws IOException {
     List<String> words = Program.words(layout == Layout.FOR_FAULTS);
     words.addAll(List.of("node", "-Dtroupe.directory.replicas=" + seeds.size()));
-    if (layout == Layout.FOR_FAULTS) {
-      words.add("-Dtroupe.osd.replace-after=30s");
-    }
+    words.add(
+        switch (layout) {
+          case FOR_FAULTS -> "-Dtroupe.osd.replace-after=30s";
+          case FOR_SPEED -> "-Dtroupe.directory.balance-interval=0s";
+        });
     // All start at a time, maybe on a machine that has other things to do.
     words.add("-Dtroupe.node.join-timeout=5m");
     words.addAll(List.of("--roles", roles, "--data", place.resolve(name).toString()));

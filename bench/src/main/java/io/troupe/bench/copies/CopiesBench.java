@@ -26,8 +26,8 @@ import picocli.CommandLine.Option;
 public final class CopiesBench implements Callable<Integer> {
   /** What is measured. */
   enum Work {
-    WRITES,
     REBUILD,
+    WRITES,
     MEMORY
   }
 
@@ -51,12 +51,15 @@ public final class CopiesBench implements Callable<Integer> {
     Scratch scratch = directory.scratch();
     try (Cluster cluster = Cluster.start(Cluster.Layout.FOR_SPEED, scratch.root().toRealPath())) {
       Path three = volume(cluster, "three", 3);
-      for (Work work : works) {
-        switch (work) {
-          case WRITES -> writes(volume(cluster, "one", 1), three);
-          case REBUILD -> new Rebuild(cluster, three, scratch.root()).run(mib, options.limit(10));
-          case MEMORY -> new Memory(cluster, three).run(files);
-        }
+      // First: it goes by the sizes of segments, which deleted files leave as they are.
+      if (works.contains(Work.REBUILD)) {
+        new Rebuild(cluster, three, scratch.root()).run(mib, options.limit(10));
+      }
+      if (works.contains(Work.WRITES)) {
+        writes(volume(cluster, "one", 1), three);
+      }
+      if (works.contains(Work.MEMORY)) {
+        new Memory(cluster, three).run(files);
       }
       System.out.println("copies: " + cluster.compareCopies("three"));
     } catch (WrongResult | IOException | IllegalStateException e) {

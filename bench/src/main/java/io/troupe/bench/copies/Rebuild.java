@@ -10,9 +10,11 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
@@ -26,7 +28,10 @@ import java.util.concurrent.TimeUnit;
 record Rebuild(Cluster cluster, Path mount, Path disk) {
   private static final int FILE_MIB = 64;
   private static final Duration LIMIT = Duration.ofMinutes(20);
-  private static final long LOOK_MILLIS = 50;
+  private static final long LOOK_MILLIS = 100;
+
+  /** Longer than a sync or a rest between bursts. */
+  private static final Duration GAP = Duration.ofSeconds(2);
 
   /** Of what the lost one had; segments may have holes, and the last sync is not seen. */
   private static final double ENOUGH = 0.98;
@@ -35,17 +40,18 @@ record Rebuild(Cluster cluster, Path mount, Path disk) {
    * How it went.
    *
    * @param waited from the removal of the OSD until the first bytes came
-   * @param copied from then on
+   * @param took from then on
+   * @param copied the part of that in which bytes came; in the rest sets changed their members
    */
-  private record Outcome(long mib, double waited, double copied) {
+  private record Outcome(long mib, double waited, double took, double copied) {
     double speed() {
       return mib / copied;
     }
 
     @Override
     public String toString() {
-      return "%,d MiB in %.1f s, begun after %.1f s: %.0f MiB/s"
-          .formatted(mib, copied, waited, speed());
+      return "%,d MiB in %.1f s, begun after %.1f s; %.0f MiB/s in the %.1f s of copying"
+          .formatted(mib, took, waited, speed(), copied);
     }
   }
 
@@ -101,7 +107,7 @@ record Rebuild(Cluster cluster, Path mount, Path disk) {
     return cluster.osds().stream().max(Comparator.comparingLong(Rebuild::bytes)).orElseThrow();
   }
 
-  /** By a new one, which gets its share. */
+  /** By an empty one. */
   private void replace(Node victim) throws IOException, InterruptedException {
     cluster.awaitCopies();
     Scratch.delete(victim.data());
@@ -109,8 +115,12 @@ record Rebuild(Cluster cluster, Path mount, Path disk) {
     victim.awaitRunning();
   }
 
+  private static File sets(Node osd) {
+    return osd.data().resolve("objects/sets").toFile();
+  }
+
   private static long bytes(Node osd) {
-    return bytes(osd.data().resolve("objects/sets").toFile());
+    return bytes(sets(osd));
   }
 
   /** Files come and go meanwhile. */
@@ -120,40 +130,56 @@ record Rebuild(Cluster cluster, Path mount, Path disk) {
   }
 
   private final class Loss {
-    private final List<Node> others;
-    private final long lost;
-    private final long before;
+    /** Where the sets of the lost one may get copies. */
+    private final List<File> coming = new ArrayList<>();
+
     private final long removedAt;
+    private long lost;
 
     Loss(Node victim) throws IOException, InterruptedException {
-      this.others = cluster.osds().stream().filter(n -> !n.equals(victim)).toList();
       victim.kill();
-      this.lost = bytes(victim);
-      this.before = there();
+      for (String set : Objects.requireNonNull(sets(victim).list())) {
+        List<File> copies = cluster.osds().stream().map(n -> new File(sets(n), set)).toList();
+        copies.stream().filter(c -> bytes(c) < Writes.MIB).forEach(coming::add);
+        // The smallest: a member may still have segments that nobody needs.
+        lost +=
+            copies.stream().mapToLong(Rebuild::bytes).filter(b -> b >= Writes.MIB).min().orElse(0);
+      }
       cluster.remove(victim);
       this.removedAt = System.nanoTime();
     }
 
     private long there() {
-      return others.stream().mapToLong(Rebuild::bytes).sum();
+      return coming.stream().mapToLong(Rebuild::bytes).sum();
     }
 
     Outcome await() throws InterruptedException {
-      long begun = awaitBytes(1);
-      long had = there() - before;
-      long ended = awaitBytes((long) (ENOUGH * lost));
-      long copied = there() - before - had;
-      return new Outcome(copied / Writes.MIB, (begun - removedAt) / 1e9, (ended - begun) / 1e9);
+      long had = awaitMore(Writes.MIB);
+      long begun = System.nanoTime();
+      long copied = 0;
+      long has = had;
+      while (has < ENOUGH * lost) {
+        long before = System.nanoTime();
+        has = awaitMore(has);
+        long took = System.nanoTime() - before;
+        copied += took < GAP.toNanos() ? took : TimeUnit.MILLISECONDS.toNanos(LOOK_MILLIS);
+      }
+      return new Outcome(
+          (has - had) / Writes.MIB,
+          (begun - removedAt) / 1e9,
+          (System.nanoTime() - begun) / 1e9,
+          copied / 1e9);
     }
 
-    private long awaitBytes(long bytes) throws InterruptedException {
-      while (there() - before < bytes) {
-        if (System.nanoTime() - removedAt > LIMIT.toNanos()) {
-          throw new WrongResult("copies are missing for " + LIMIT.toMinutes() + " minutes");
-        }
+    private long awaitMore(long bytes) throws InterruptedException {
+      while (System.nanoTime() - removedAt < LIMIT.toNanos()) {
         TimeUnit.MILLISECONDS.sleep(LOOK_MILLIS);
+        long now = there();
+        if (now > bytes) {
+          return now;
+        }
       }
-      return System.nanoTime();
+      throw new WrongResult("copies are missing for " + LIMIT.toMinutes() + " minutes");
     }
   }
 }

@@ -84,8 +84,9 @@ abstract class Application {
     ends = true;
   }
 
-  final boolean hasStopped() {
-    return ends;
+  /** By which of the mounts it is to be compared. */
+  List<Path> comparedThrough(List<Path> mounts) {
+    return mounts;
   }
 
   /** Whether its mount may go from now on, and calls fail for that reason. */

@@ -132,7 +132,6 @@ public final class FaultsBench implements Callable<Integer> {
       verify(cluster, applications);
     }
     applications.forEach(Application::stop);
-    verify(cluster, applications);
     System.out.println("copies: " + cluster.compareCopies(VOLUME));
     return outcomes.failed() == 0;
   }
@@ -167,7 +166,7 @@ public final class FaultsBench implements Callable<Integer> {
         paused.add(a);
       }
       for (Application a : applications) {
-        for (Path mount : cluster.mounts()) {
+        for (Path mount : a.comparedThrough(cluster.mounts())) {
           a.verify(mount);
         }
       }

@@ -9,42 +9,48 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps many files open and writes each anew now and then, mostly without a sync: what an OSD loses
- * of that, the mount has to write again. A file has one number in all of it, that of the write.
+ * Keeps many files open and writes to one after the other, mostly without a sync: what an OSD loses
+ * of that, the mount has to write again. No write is written over before it has been compared.
  */
 final class OpenFilesWork extends Application {
   private static final Logger LOG = LoggerFactory.getLogger(OpenFilesWork.class);
 
-  /** Every other file has more than goes into an index. */
+  /** Every other file gets more at a time than goes into an index. */
   private static final int[] SIZES = {4096, 20 * 1024};
-
-  /** So many that were written last are compared after a fault; in the end all are. */
-  private static final int COMPARED = 40;
 
   private static final int WRITES_A_SYNC = 4;
 
   private static final class Open {
     final String name;
-    final int sizeBytes;
+    final int partBytes;
     FileChannel channel;
 
-    /** The last write that was synced, that has to be there, and that was tried. */
-    long synced;
+    /** Since the last comparison, each in the part that has its index. */
+    final List<Write> writes = new ArrayList<>();
 
-    long written;
-    long tried;
-
-    Open(String name, int sizeBytes, FileChannel channel) {
+    Open(String name, int partBytes, FileChannel channel) {
       this.name = name;
-      this.sizeBytes = sizeBytes;
+      this.partBytes = partBytes;
       this.channel = channel;
+    }
+  }
+
+  private static final class Write {
+    final long number;
+
+    /** It was acknowledged, and synced if its mount has gone since. */
+    boolean counts;
+
+    boolean isSynced;
+
+    Write(long number) {
+      this.number = number;
     }
   }
 
@@ -79,7 +85,7 @@ final class OpenFilesWork extends Application {
   @Override
   void reopen() {
     for (Open file : files) {
-      file.written = file.synced;
+      file.writes.forEach(w -> w.counts = w.isSynced);
       try {
         file.channel.close();
       } catch (IOException e) {
@@ -92,50 +98,59 @@ final class OpenFilesWork extends Application {
   void step() {
     Open file = files.get(random.nextInt(files.size()));
     boolean syncs = random.nextInt(WRITES_A_SYNC) == 0;
-    file.tried = next++;
+    Write write = new Write(next++);
+    long offset = (long) file.writes.size() * file.partBytes;
+    file.writes.add(write);
     attempt(
         file.name,
-        () -> write(file, syncs),
         () -> {
-          file.written = file.tried;
-          file.synced = syncs ? file.tried : file.synced;
+          if (!file.channel.isOpen()) {
+            file.channel = open(root.resolve(file.name));
+          }
+          Numbers.write(file.channel, offset, file.partBytes, write.number);
+          if (syncs) {
+            file.channel.force(false);
+          }
+        },
+        () -> {
+          write.counts = true;
+          file.writes.forEach(w -> w.isSynced |= syncs && w.counts);
         },
         () -> {});
   }
 
-  private void write(Open file, boolean syncs) throws IOException {
-    if (!file.channel.isOpen()) {
-      file.channel = open(root.resolve(file.name));
-    }
-    Numbers.write(file.channel, 0, file.sizeBytes, file.tried);
-    if (syncs) {
-      file.channel.force(false);
-    }
+  /** Its own mount would answer from the kernel's memory. */
+  @Override
+  List<Path> comparedThrough(List<Path> mounts) {
+    return mounts.stream().filter(m -> !root.startsWith(m)).toList();
   }
 
   @Override
   void compare(Path through) throws IOException {
-    List<Open> newest =
-        files.stream()
-            .sorted(Comparator.comparingLong((Open f) -> f.tried).reversed())
-            .limit(hasStopped() ? files.size() : COMPARED)
-            .toList();
-    for (Open file : newest) {
-      compare(through.resolve(file.name), file);
+    for (Open file : files) {
+      if (!file.writes.isEmpty()) {
+        compare(through.resolve(file.name), file);
+        file.writes.clear();
+      }
     }
   }
 
   private static void compare(Path path, Open file) throws IOException {
     ByteBuffer bytes = ByteBuffer.wrap(Files.readAllBytes(path));
-    if (file.written > 0 && bytes.limit() != file.sizeBytes) {
-      throw new WrongResult(path + " has " + bytes.limit() + " bytes of " + file.sizeBytes);
-    }
-    while (bytes.hasRemaining()) {
-      long number = bytes.getLong();
-      if (number < file.written || number > file.tried) {
-        throw new WrongResult(
-            "%s has write %d before byte %d; %d is synced, %d written and %d the last one"
-                .formatted(path, number, bytes.position(), file.synced, file.written, file.tried));
+    for (int part = 0; part < file.writes.size(); part++) {
+      Write write = file.writes.get(part);
+      int end = (part + 1) * file.partBytes;
+      for (int at = part * file.partBytes; write.counts && at < end; at += Long.BYTES) {
+        if (end > bytes.limit() || bytes.getLong(at) != write.number) {
+          throw new WrongResult(
+              "%s of %d bytes lacks write %d, %s, at byte %d"
+                  .formatted(
+                      path,
+                      bytes.limit(),
+                      write.number,
+                      write.isSynced ? "synced" : "not synced",
+                      at));
+        }
       }
     }
   }
