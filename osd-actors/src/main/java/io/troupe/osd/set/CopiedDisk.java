@@ -176,7 +176,7 @@ public final class CopiedDisk implements BlockDisk {
           && goesOn.getAsBoolean()
           && System.nanoTime() - begun < Filling.LIMIT.toNanos()) {
         Ranges some = left.first(RANGES_AT_ONCE, blocksAtOnce());
-        blocks.copy(some, goesOn, there);
+        blocks.copy(coverage.notGiven(member, some), goesOn, there);
         if (!goesOn.getAsBoolean() || !there.sync()) {
           return false;
         }
@@ -189,7 +189,8 @@ public final class CopiedDisk implements BlockDisk {
 
   /** A burst: at a slow pace more would keep the other members waiting for their turn. */
   private long blocksAtOnce() {
-    return Math.ceilDiv(pace.burstBytes(System.nanoTime()), CopiedFile.BLOCK);
+    long bytes = hurries ? Filling.BYTES_AT_ONCE : pace.burstBytes(System.nanoTime());
+    return Math.ceilDiv(bytes, CopiedFile.BLOCK);
   }
 
   /** Tries for some seconds, since who is asked may just have been started anew. */

@@ -2,7 +2,6 @@ package io.troupe.osd.set;
 
 import io.troupe.actors.id.NodeId;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.function.IntPredicate;
 
@@ -17,8 +16,8 @@ final class Coverage {
   /**
    * Something to be copied.
    *
-   * @param from blocks of masters before from there on, as far as the index knows them; ALL: none
-   * @param written under this one, which may not be in the index yet
+   * @param from blocks from there on, as far as the index knows them; ALL: none
+   * @param written under this master, which may not be in the index yet
    */
   record Lack(long from, Ranges written) {
     boolean isNone() {
@@ -51,6 +50,22 @@ final class Coverage {
 
     /** It has got that since its last mark, which would not tell if it had lost it again. */
     Ranges unmarked = new Ranges();
+
+    /**
+     * From there on gaps in {@link #written} were closed that no walk of the index was begun for.
+     * The member has what lies in them, perhaps as the only good copy: nothing unchecked may
+     * replace it.
+     */
+    long gaps = ALL;
+
+    /** The same of {@link #unmarked}. */
+    long unmarkedGaps = ALL;
+
+    /**
+     * What walks have given, and a mark covers. They go in the order of the index: cut out of
+     * {@link #written} it would leave more ranges than can be remembered.
+     */
+    BlockBits given = new BlockBits();
 
     /** What is being copied. */
     Lack filling = new Lack(ALL, new Ranges());
@@ -137,10 +152,10 @@ final class Coverage {
     of(member).written.addAll(written);
   }
 
-  /** Whether the member has all that masters before have written. */
-  synchronized boolean hasAllBefore(NodeId member) {
+  /** Whether what the member lacks can be given without the index. */
+  synchronized boolean needsNoIndex(NodeId member) {
     Member m = members.get(member);
-    return m == null || (m.from == ALL && m.filling.from() == ALL);
+    return m == null || (m.from == ALL && m.filling.from() == ALL && m.gaps == ALL);
   }
 
   /** Whether the member has all that was ever synced. */
@@ -149,6 +164,7 @@ final class Coverage {
     return m == null
         || (m.filling.isNone()
             && m.from == ALL
+            && m.gaps == ALL
             && m.written.isEmpty()
             && m.open.values().stream().noneMatch(q -> q.isOwed));
   }
@@ -170,15 +186,39 @@ final class Coverage {
     return new Lack(m.filling.from(), written);
   }
 
-  /** Some of what is being copied is there. */
-  synchronized void has(NodeId member, Ranges written) {
-    hasMarked(member, written);
-    of(member).unmarked.addAll(written);
+  /** Whether its ranges must not be copied before another walk of the index. */
+  synchronized boolean hasGaps(NodeId member) {
+    return of(member).gaps != ALL;
   }
 
-  /** The same, and its mark has been advanced since. */
-  synchronized void hasMarked(NodeId member, Ranges written) {
-    of(member).filling.written().removeAll(written);
+  /** From where on that walk has to go, which is about to begin; {@link #ALL}: there is no need. */
+  synchronized long takeGaps(NodeId member) {
+    Member m = of(member);
+    long from = m.gaps;
+    m.gaps = ALL;
+    return from;
+  }
+
+  /** A walk of the index has given that, and the member's mark has been advanced since. */
+  synchronized void given(NodeId member, Ranges locations) {
+    of(member).given.addAll(locations);
+  }
+
+  /** Those of some locations that no walk has given. */
+  synchronized Ranges notGiven(NodeId member, Ranges locations) {
+    return of(member).given.absent(locations);
+  }
+
+  /** It has another copy now, or an older state. */
+  synchronized void forgetGiven(NodeId member) {
+    of(member).given = new BlockBits();
+  }
+
+  /** Some of what is being copied is there. */
+  synchronized void has(NodeId member, Ranges written) {
+    Member m = of(member);
+    m.filling.written().removeAll(written);
+    m.unmarked.addAll(m.given.absent(written));
   }
 
   /** Whether it has got something since its last mark. */
@@ -194,6 +234,11 @@ final class Coverage {
     return taken;
   }
 
+  /** That is done. */
+  synchronized void marked(NodeId member) {
+    of(member).unmarkedGaps = ALL;
+  }
+
   /** That has failed. */
   synchronized void notMarked(NodeId member, Ranges taken) {
     of(member).unmarked.addAll(taken);
@@ -202,6 +247,9 @@ final class Coverage {
   /** It was started anew, perhaps with its disk as that was at its last mark. */
   synchronized void restarted(NodeId member) {
     lacks(member, takeUnmarked(member));
+    Member m = of(member);
+    m.gaps = Math.min(m.gaps, m.unmarkedGaps);
+    m.unmarkedGaps = ALL;
   }
 
   /**
@@ -212,16 +260,21 @@ final class Coverage {
    */
   synchronized void coarsen(long settled, int most, IntPredicate inUse) {
     for (Member m : members.values()) {
-      for (Ranges ranges : List.of(m.written, m.unmarked)) {
-        if (ranges.size() > most) {
-          ranges.retain(inUse);
-          ranges.coarsen(most / 2, settled);
-        }
-      }
+      m.gaps = Math.min(m.gaps, coarsen(m.written, settled, most, inUse));
+      m.unmarkedGaps = Math.min(m.unmarkedGaps, coarsen(m.unmarked, settled, most, inUse));
+      m.given.retain(inUse);
     }
   }
 
-  /** All is there that masters before have written. */
+  private static long coarsen(Ranges ranges, long settled, int most, IntPredicate inUse) {
+    if (ranges.size() <= most) {
+      return ALL;
+    }
+    ranges.retain(inUse);
+    return ranges.coarsen(most / 2, settled);
+  }
+
+  /** All is there that the walk of the index was to give. */
   synchronized void gotAllBefore(NodeId member) {
     Member m = of(member);
     m.filling = new Lack(ALL, m.filling.written());
@@ -229,7 +282,9 @@ final class Coverage {
 
   synchronized void filled(NodeId member, boolean whole) {
     Member m = of(member);
-    if (!whole) {
+    if (whole) {
+      forgetGiven(member);
+    } else {
       m.from = Math.min(m.from, m.filling.from());
       m.written.addAll(m.filling.written());
     }

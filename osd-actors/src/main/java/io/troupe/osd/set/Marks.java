@@ -60,6 +60,7 @@ final class Marks {
       disk.coverage().notMarked(member, covered);
       throw e;
     }
+    disk.coverage().marked(member);
     return next;
   }
 
@@ -73,7 +74,11 @@ final class Marks {
 
       @Override
       public boolean sync() throws IOException {
-        return copy.sync() && marks.getAsBoolean();
+        boolean whole = copy.sync();
+        if (whole && !marks.getAsBoolean()) {
+          throw new IOException("the copy has not taken its mark");
+        }
+        return whole;
       }
 
       @Override

@@ -84,10 +84,11 @@ final class Ranges {
    *
    * @param settled so do those that reach behind this: blocks in them may be being written, and
    *     whoever copied one could put a part of it in the place of the whole
+   * @return where the lowest of them began; {@link Long#MAX_VALUE} where none was closed
    */
-  void coarsen(int most, long settled) {
+  long coarsen(int most, long settled) {
     if (all.size() <= most) {
-      return;
+      return Long.MAX_VALUE;
     }
     record Gap(long from, long below) {}
     List<Gap> gaps = new ArrayList<>();
@@ -99,7 +100,9 @@ final class Ranges {
       end = e.getValue();
     }
     gaps.sort(Comparator.comparingLong(g -> g.below() - g.from()));
-    gaps.stream().limit(all.size() - most).forEach(g -> add(g.from(), g.below()));
+    List<Gap> closed = gaps.stream().limit(all.size() - most).toList();
+    closed.forEach(g -> add(g.from(), g.below()));
+    return closed.stream().mapToLong(Gap::from).min().orElse(Long.MAX_VALUE);
   }
 
   /** Of locations: drops those in other segments. */
@@ -107,7 +110,7 @@ final class Ranges {
     all.keySet().removeIf(from -> !segments.test(segment(from)));
   }
 
-  private static int segment(long location) {
+  static int segment(long location) {
     return (int) (location >>> 32);
   }
 

@@ -72,6 +72,9 @@ public final class Refill {
   /** Who was filled but for what only members may have that are gone. */
   private final Map<NodeId, LeftOut> leftOut = new ConcurrentHashMap<>();
 
+  /** Their last marks have failed, and that was said. */
+  private final Set<NodeId> notMarked = ConcurrentHashMap.newKeySet();
+
   /** When each was last asked what it has. */
   private final Map<NodeId, Long> tidied = new HashMap<>();
 
@@ -188,9 +191,16 @@ public final class Refill {
   private boolean mark(NodeId member, long to) {
     try {
       known.put(member, marks.advance(member, stateOf(member), to));
+      notMarked.remove(member);
       return true;
     } catch (IOException e) {
-      LOG.debug("member={} event=not-marked cause={}", member, e.getMessage());
+      if (notMarked.add(member)) {
+        LOG.warn(
+            "objects={} member={} event=not-marked cause=\"{}\"",
+            disk.name(),
+            member,
+            e.getMessage());
+      }
       return false;
     }
   }
@@ -296,7 +306,7 @@ public final class Refill {
   boolean complete(NodeId member, Duration limit) throws IOException, InterruptedException {
     long end = System.nanoTime() + limit.toNanos();
     while (!isComplete(member) && goesOn.getAsBoolean() && System.nanoTime() - end < 0) {
-      if (!recognizes(member) || !disk.coverage().hasAllBefore(member)) {
+      if (!recognizes(member) || !disk.coverage().needsNoIndex(member)) {
         return false; // that would take longer, and needs the store
       }
       if (!fill(member) || !isComplete(member)) {
@@ -359,6 +369,7 @@ public final class Refill {
     fillings.remove(member);
     leftOut.remove(member);
     tidied.remove(member);
+    disk.coverage().forgetGiven(member);
     if (!member.equals(self)) {
       disk.coverage().knows(member); // before it is read what has been synced so far
     }
@@ -379,6 +390,9 @@ public final class Refill {
     if (noted.isEmpty()) {
       note(member, state, 0);
       return 0;
+    }
+    if (!state.takesMarks()) {
+      return noted.get().to(); // an earlier version does not tell of the mark that it may have
     }
     boolean isOlder = wasKnown || state.generation() < noted.get().generation();
     if (!isOlder && (state.generation() == 0 || state.completeTo() >= noted.get().to())) {
@@ -406,6 +420,7 @@ public final class Refill {
           if (note(m).equals(note)) {
             known.remove(m);
             missed.remove(m);
+            notMarked.remove(m);
             fillings.remove(m);
             leftOut.remove(m);
             FilledNote.remove(disk.notes(), m);
@@ -436,8 +451,23 @@ public final class Refill {
     }
   }
 
+  /**
+   * Has the index walked for gaps that were closed, so that what lies in them is given checked. A
+   * walk under way ends first: it would begin anew.
+   */
+  private void walkGaps(NodeId member) {
+    if (disk.coverage().hasGaps(member) && !fillings.containsKey(member)) {
+      disk.coverage().lacks(member, disk.coverage().takeGaps(member));
+      LeftOut left = leftOut.get(member);
+      if (left != null) { // only the last walk says what is left out
+        disk.coverage().lacks(member, left.filling().from());
+      }
+    }
+  }
+
   /** Returns whether the member has everything now. */
   private boolean fill(NodeId member) {
+    walkGaps(member);
     Coverage.Lack lack = disk.coverage().beginFilling(member);
     if (lack.isNone()) {
       return true; // it is about to tell that it has the rest
@@ -447,6 +477,7 @@ public final class Refill {
     try {
       whole =
           (lack.from() == Coverage.ALL || fillFrom(lack, member))
+              && !disk.coverage().hasGaps(member)
               && disk.fill(member, lack.written(), goesOn);
       isBusy |= !whole;
     } catch (IOException e) {
@@ -483,8 +514,8 @@ public final class Refill {
     Filling.Copy copy = member.equals(self) ? new Filling.Here(disk) : disk.patient(member, goesOn);
     Ranges given = filling.go(Marks.after(copy, () -> mark(member, to)), goesOn);
     filling.without().addAll(disk.doneWithout());
-    disk.coverage().hasMarked(member, given);
-    lack.written().removeAll(given);
+    given.remove(0, begin); // no ranges are kept of that
+    disk.coverage().given(member, given);
     if (!filling.isDone()) {
       noteFilled(member, filling);
       return false;

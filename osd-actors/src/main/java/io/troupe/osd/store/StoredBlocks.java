@@ -24,7 +24,7 @@ public final class StoredBlocks {
   /** Takes blocks that lie behind each other. */
   @FunctionalInterface
   public interface Target {
-    /** The bytes are valid until it returns. */
+    /** The bytes are valid until it returns, and for this thread only. */
     void take(int segment, long offset, MemorySegment blocks) throws IOException;
   }
 
@@ -157,7 +157,7 @@ public final class StoredBlocks {
     List<byte[]> missed = new ArrayList<>(walk.missed());
     Optional<byte[]> damaged = walk.damaged();
     try (Cursor objects = store.index().objectsFrom(next);
-        Arena arena = Arena.ofShared()) {
+        Arena arena = Arena.ofConfined()) {
       MemorySegment memory = arena.allocate(LARGEST_OBJECT, BLOCK);
       for (int i = 0; i < store.objectsAtOnce() && goesOn.getAsBoolean(); i++) {
         if (!objects.next()) {
@@ -184,7 +184,7 @@ public final class StoredBlocks {
   private Walk visitMissed(Walk walk, BooleanSupplier goesOn, Target target) throws IOException {
     List<byte[]> missed = new ArrayList<>(walk.missed());
     Optional<byte[]> damaged = walk.damaged();
-    try (Arena arena = Arena.ofShared()) {
+    try (Arena arena = Arena.ofConfined()) {
       MemorySegment memory = arena.allocate(LARGEST_OBJECT, BLOCK);
       while (!missed.isEmpty() && goesOn.getAsBoolean()) {
         byte[] key = missed.getLast();

@@ -163,6 +163,38 @@ class CopiedDiskTest {
   }
 
   @Test
+  void gapsInWhatAMemberMayHaveLostWithARestartAreToBeChecked() {
+    Ranges got = new Ranges();
+    for (int i = 0; i < 5; i++) {
+      got.add((1L << 32) + 2L * i, (1L << 32) + 2L * i + 1);
+    }
+    Coverage coverage = disk.coverage();
+    coverage.answered(B, coverage.asked(B, got.first()), got, true);
+    disk.coarsen(Coverage.ALL, 2);
+    assertThat(coverage.hasGaps(B)).isFalse();
+
+    coverage.restarted(B);
+
+    assertThat(coverage.takeGaps(B)).isEqualTo((1L << 32) + 1);
+  }
+
+  @Test
+  void hasNoSmallBurstsWhileSomebodyWaitsForTheEnd() throws IOException {
+    byte[] bytes = new byte[8 * BLOCK];
+    Arrays.fill(bytes, (byte) 7);
+    file.write(0, ByteBuffer.wrap(bytes));
+    others.writes.clear();
+    Ranges all = new Ranges();
+    all.add(1L << 32, (1L << 32) + 8);
+    disk.healAt(new HealingPace(4 * BLOCK, 100, () -> 0, System.nanoTime()));
+
+    disk.hurry();
+
+    assertThat(disk.fill(B, all, () -> true)).isTrue();
+    assertThat(others.writes.get(B)).containsExactly("0+32768");
+  }
+
+  @Test
   void copiesNoHoles() throws IOException {
     byte[] bytes = new byte[8 * BLOCK];
     Arrays.fill(bytes, (byte) 7);

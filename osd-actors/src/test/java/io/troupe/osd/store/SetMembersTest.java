@@ -3,6 +3,10 @@ package io.troupe.osd.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
@@ -32,6 +36,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
+import org.slf4j.LoggerFactory;
 
 /** Who of a set may get a vote, and who may go, while one after the other has faults. */
 final class SetMembersTest {
@@ -109,7 +114,7 @@ final class SetMembersTest {
             () -> Instant.ofEpochSecond(1_000_000),
             Runnable::run,
             Runnable::run);
-    refill = new Refill(node(A), disk, store.blocks(), () -> links.written < stopsAt);
+    refill = new Refill(node(A), disk, store.blocks(), () -> links.written < stopsAt, 4);
   }
 
   private static byte[] content(int object) {
@@ -521,6 +526,147 @@ final class SetMembersTest {
     assertHasAll(E, 4);
   }
 
+  /** An object of one block, and with a sync of its own. */
+  private void writeBlock(int object) throws Exception {
+    FileObjects file = store.open(FILE);
+    file.write(object, 0, MemorySegment.ofArray(content(object)).asSlice(0, BLOCK));
+    assertThat(file.sync(Durability.SYNC).toCompletableFuture()).isCompleted();
+    file.committed();
+    file.leave();
+  }
+
+  /** D misses the even ones of twelve blocks, E the odd ones. */
+  private void writeToOneAtATime() throws Exception {
+    put(D, true, true, true, false);
+    steps(2);
+    for (int o = 0; o < 12; o++) {
+      put(D, true, o % 2 == 1, true, false);
+      put(E, true, o % 2 == 0, true, false);
+      writeBlock(o);
+    }
+    put(E, true, false, true, false);
+    put(D, true, false, true, false);
+    steps(2);
+    put(D, true, true, true, false);
+  }
+
+  private void spoilOwnBlock(int block) throws IOException {
+    byte[] rotten = Arrays.copyOf(content(99), BLOCK);
+    disks[A]
+        .open(Collections.max(disks[A].list()))
+        .write((long) block * BLOCK, ByteBuffer.wrap(rotten));
+  }
+
+  private void assertHasBlocks(int member, int objects) throws Exception {
+    assertHasAll(member, 0);
+    for (int o = 0; o < objects; o++) {
+      assertThat(read(o)).startsWith(Arrays.copyOf(content(o), BLOCK));
+    }
+  }
+
+  @Test
+  void whatLiesBetweenTheBlocksThatAMemberLacksIsNotReplacedUnchecked() throws Exception {
+    writeToOneAtATime();
+    spoilOwnBlock(1);
+
+    steps(2);
+
+    assertHasBlocks(D, 12);
+  }
+
+  @Test
+  void whoLacksManyRangesIsGivenWhatIsSyncedAndNotInTheIndexYet() throws Exception {
+    FileObjects late = store.open(new FileId(FILE.volume(), 3));
+    late.write(0, 0, MemorySegment.ofArray(content(50)));
+    writeToOneAtATime();
+
+    steps(2);
+
+    assertThat(refill.isComplete(node(D))).isTrue();
+    ByteBuffer there = ByteBuffer.allocate(OBJECT);
+    disks[D].open(Collections.max(disks[D].list())).read(0, there);
+    assertThat(there.array()).isEqualTo(content(50));
+  }
+
+  @Test
+  void aNewcomerIsGivenNothingTwiceThoughTheIndexHasAnotherOrder() throws Exception {
+    int objects = 32;
+    for (int i = 0; i < objects; i++) {
+      writeBlock(i / 2 + i % 2 * objects / 2);
+    }
+    steps(2);
+    put(D, false, true, true, false);
+    links.written = 0;
+
+    for (int i = 1; i <= 5; i++) {
+      stopsAt = i * 8L * BLOCK;
+      steps(1);
+    }
+
+    assertThat(links.written).isEqualTo((long) objects * BLOCK);
+    assertHasBlocks(D, objects);
+  }
+
+  @Test
+  void aMemberThatIsPutBackToAnEarlierVersionKeepsWhatItHas() throws Exception {
+    write(3);
+    steps(30);
+    links.written = 0;
+
+    links.areEarlier = true;
+    start(E, disks[E].afterKill());
+    steps(2);
+    assertThat(links.written).isZero();
+
+    write(4);
+    steps(3);
+    assertThat(links.written).as("it is not begun anew").isEqualTo(4L * OBJECT);
+    assertHasAll(E, 4);
+  }
+
+  @Test
+  void saysOnceWhyAMemberTakesNoMark() throws Exception {
+    write(2);
+    steps(3);
+    put(D, false, true, true, false);
+    links.refusesMarks = true;
+    Logger logger = (Logger) LoggerFactory.getLogger(Refill.class);
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.start();
+    Level before = logger.getLevel();
+    logger.setLevel(Level.WARN);
+    logger.addAppender(log);
+    try {
+      steps(3);
+    } finally {
+      logger.detachAppender(log);
+      logger.setLevel(before);
+    }
+
+    assertThat(log.list)
+        .filteredOn(e -> e.getThreadName().equals(Thread.currentThread().getName()))
+        .filteredOn(e -> e.getLevel() == Level.WARN)
+        .map(ILoggingEvent::getFormattedMessage)
+        .singleElement()
+        .asString()
+        .contains("event=not-marked", "no room for a note");
+  }
+
+  /** To close memory that threads share stops all of them. */
+  @Test
+  void aWalkSharesItsMemoryWithNobody() throws Exception {
+    write(1);
+    Thread other = new Thread(() -> {});
+
+    var unused =
+        store
+            .blocks()
+            .visit(
+                StoredBlocks.Walk.of(0, Long.MAX_VALUE, Optional.empty()),
+                () -> true,
+                (segment, offset, bytes) -> assertThat(bytes.isAccessibleBy(other)).isFalse());
+  }
+
   private void spoilOwnCopies() throws IOException {
     for (int segment : disks[A].list()) {
       BlockFile own = disks[A].open(segment);
@@ -576,6 +722,8 @@ final class SetMembersTest {
 
     /** The others are of a version that knows no marks. */
     boolean areEarlier;
+
+    boolean refusesMarks;
 
     Runnable beforeMark = () -> {};
 
@@ -646,6 +794,9 @@ final class SetMembersTest {
     public CompletionStage<Void> mark(NodeId node, CopyState seen, CopyState next) {
       try {
         beforeMark.run();
+        if (refusesMarks) {
+          throw new IOException("no room for a note");
+        }
         CopyState.advance(disks[of(node)], incarnations[of(node)], seen, next);
         return CompletableFuture.completedFuture(null);
       } catch (IOException e) {
