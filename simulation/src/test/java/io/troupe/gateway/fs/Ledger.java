@@ -36,8 +36,11 @@ final class Ledger {
     /** An OSD has lost what was not synced since it was begun. */
     boolean atRisk;
 
-    /** Somebody was told that it is there for good. */
-    boolean durable;
+    /**
+     * When somebody was told that it is there for good. Who began to read before may have found it
+     * lost, and not written again yet.
+     */
+    long durableAt = Long.MAX_VALUE;
 
     Change(int client, byte value, boolean truncate, int from, int to, long begun) {
       this.client = client;
@@ -46,6 +49,10 @@ final class Ledger {
       this.from = from;
       this.to = to;
       this.begun = begun;
+    }
+
+    boolean isDurable() {
+      return durableAt != Long.MAX_VALUE;
     }
 
     boolean covers(int unit) {
@@ -58,7 +65,7 @@ final class Ledger {
 
     /** Who writes again what an OSD has lost sees it in between, too. */
     boolean staysSince(long time, int reader) {
-      return succeeded && ended < time && (durable || !atRisk || client == reader);
+      return succeeded && ended < time && (durableAt < time || !atRisk || client == reader);
     }
 
     /** Zeros that make no file longer. */
@@ -71,7 +78,7 @@ final class Ledger {
       return (truncate ? "truncate" : "write " + value)
           + (" by " + client + " of " + from + "-" + to + " at " + begun)
           + (ended == Long.MAX_VALUE ? "" : "-" + ended + (succeeded ? "" : " failed"))
-          + (durable ? " durable" : atRisk ? " at risk" : "");
+          + (isDurable() ? " durable" : atRisk ? " at risk" : "");
     }
   }
 
@@ -104,7 +111,13 @@ final class Ledger {
     c.ended = tick();
     c.succeeded = success;
     c.counts = success;
-    c.durable = success && c.truncate;
+    if (success && c.truncate) {
+      madeDurable(c);
+    }
+  }
+
+  private void madeDurable(Change c) {
+    c.durableAt = Math.min(c.durableAt, now);
   }
 
   /** An OSD has forgotten what it had not synced. */
@@ -120,14 +133,16 @@ final class Ledger {
   /** A client was told that it has lost something: what is at risk it does not rely on any more. */
   void toldLost(int client) {
     for (Change c : changes) {
-      c.succeeded &= c.durable || !c.atRisk || c.client != client;
+      c.succeeded &= c.isDurable() || !c.atRisk || c.client != client;
     }
   }
 
   /** All that a client had been told before that time is there for good. */
   void synced(int client, long before) {
     for (Change c : changes) {
-      c.durable |= c.client == client && c.succeeded && c.ended < before;
+      if (c.client == client && c.succeeded && c.ended < before) {
+        madeDurable(c);
+      }
     }
   }
 
@@ -146,14 +161,21 @@ final class Ledger {
    * @param reader who keeps what he has written; or nobody
    */
   void check(int unit, byte value, long since, int reader) {
-    List<Change> staying =
-        changes.stream().filter(c -> c.covers(unit) && c.staysSince(since, reader)).toList();
-    boolean known = staying.isEmpty() && value == 0;
+    long lastStaying = 0; // when it was begun
+    long lastWithValue = 0; // when it ended; zeros were there from the beginning
+    boolean isKnown = value == 0;
     for (Change c : changes) {
-      known |=
-          c.value == value && c.covers(unit) && staying.stream().noneMatch(s -> c.ended < s.begun);
+      if (c.covers(unit)) {
+        if (c.staysSince(since, reader)) {
+          lastStaying = c.begun;
+        }
+        if (c.value == value) {
+          isKnown = true;
+          lastWithValue = Math.max(lastWithValue, c.ended);
+        }
+      }
     }
-    if (!known) {
+    if (!isKnown || lastWithValue < lastStaying) {
       throw new AssertionError(
           "unit "
               + unit
@@ -172,7 +194,7 @@ final class Ledger {
     for (Change c : changes) {
       if (c.counts
           && !c.isHole()
-          && changes.stream().noneMatch(t -> t.truncate && c.ended < t.begun && t.durable)) {
+          && changes.stream().noneMatch(t -> t.truncate && c.ended < t.begun && t.isDurable())) {
         most = Math.max(most, (long) c.to * UNIT);
       }
     }
@@ -199,12 +221,19 @@ final class Ledger {
 
   /** The file reaches as far as somebody was told for good. */
   void checkSize(long size) {
+    long lastCut = 0; // when it ended
     for (Change c : changes) {
-      if (c.durable
+      if (c.truncate) {
+        lastCut = Math.max(lastCut, c.ended);
+      }
+    }
+    for (Change c : changes) {
+      if (c.isDurable()
           && !c.truncate
           && !c.isHole()
-          && changes.stream().noneMatch(t -> t.truncate && t.ended > c.begun)) {
-        assertThat(size).as("size after %s", c).isGreaterThanOrEqualTo((long) c.to * UNIT);
+          && lastCut <= c.begun
+          && size < (long) c.to * UNIT) {
+        throw new AssertionError("the size is " + size + " after " + c);
       }
     }
   }
