@@ -59,7 +59,7 @@ final class AppendAgainSimTest {
     Run(long seed, int clientCount, String ruleLeftOut) throws IOException {
       sim = new SimTimer(seed);
       sim.patience = 30;
-      cluster = new RealOsds(sim, () -> {}, ruleLeftOut);
+      cluster = new RealOsds(sim, 0, () -> {}, ruleLeftOut);
       cluster.isShared = clientCount > 1;
       cluster.lossPercent = sim.random.nextInt(2) * 5;
       cluster.losesConnections = true;

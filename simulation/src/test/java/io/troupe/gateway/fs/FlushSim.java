@@ -14,6 +14,7 @@ import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.ports.Mrc;
 import io.troupe.osd.replica.SimOsd;
+import io.troupe.osd.store.SimSet;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -31,11 +32,21 @@ import org.apache.pekko.actor.typed.ActorRef;
  * Two clients with one file on three OSDs, all of them what the product runs, one step at a time on
  * one thread. They write, truncate, read and flush, while messages get lost, OSDs lose power, end,
  * fail, are full or stand still, and the MRC forgets. The seed decides what of all that happens.
+ *
+ * <p>Some or all of the OSDs may be sets of three. Then masters die and other members serve, and
+ * members are cut off, lose their disks or are exchanged.
  */
 final class FlushSim {
   private static final ActorRef<SessionEvent> SESSION = TestInbox.<SessionEvent>create().getRef();
   private static final int CHANGES = 40;
   private static final int TROUBLES = 100;
+  private static final int BRIEF_CHANGES = 16;
+  private static final int BRIEF_TROUBLES = 30;
+  private static final long STUCK_NANOS = Duration.ofSeconds(1).toNanos();
+
+  /** Longer than clients are patient: no call meets the ends of two masters. */
+  private static final long BETWEEN_LOSSES_NANOS = Duration.ofSeconds(40).toNanos();
+
   private static final int OBJECT = SimCluster.STRIPING.objectSizeBytes();
 
   private final SimTimer sim;
@@ -49,9 +60,24 @@ final class FlushSim {
   private final boolean faults;
   private final boolean keeps;
   private final long memory;
+
+  /** Of the OSDs, the first ones. */
+  final List<SimSet> sets = new ArrayList<>();
+
+  /**
+   * Nothing is wrong but that members of sets are lost, and clients keep what they write: no call
+   * may fail. Time passes only when all wait, so that no deadline is missed by chance.
+   */
+  final boolean isCalm;
+
+  private long nextLossNanos;
   private final List<Throwable> failures = new ArrayList<>();
   private int troubles;
   private int underWay;
+  private long changedAtNanos;
+
+  /** It is cheap: fewer changes and troubles, and fewer flushes while changes are stuck. */
+  boolean isBrief;
 
   /** The processes of OSDs end in order, too. */
   boolean stops;
@@ -69,20 +95,25 @@ final class FlushSim {
    *
    * @param keeps clients write again what OSDs have lost
    * @param ofOsds a rule of theirs that is left out, or nothing
+   * @param setCount so many of them are sets
    */
-  FlushSim(long seed, Rules rules, boolean keeps, String ofOsds) throws IOException {
+  FlushSim(long seed, Rules rules, boolean keeps, String ofOsds, int setCount) throws IOException {
     sim = new SimTimer(seed);
-    sim.patience = 30;
-    cluster = new RealOsds(sim, ledger::lost, ofOsds);
-    cluster.lossPercent = sim.random.nextInt(3) * 3;
+    cluster = new RealOsds(sim, setCount, ledger::lost, ofOsds);
+    cluster.real.forEach(osd -> osd.set().ifPresent(sets::add));
+    isCalm = setCount > 0 && keeps && seed % 3 == 1 && seed % 8 != 0;
+    cluster.lossPercent = isCalm ? 0 : sim.random.nextInt(3) * 3;
+    sim.patience = isCalm ? Integer.MAX_VALUE : 30;
     cluster.slowPercent = sim.random.nextInt(3) * 10;
-    patience = Duration.ofSeconds(sim.random.nextBoolean() ? 30 : 8);
+    patience = Duration.ofSeconds(isCalm || sim.random.nextBoolean() ? 30 : 8);
     truncates = sim.random.nextInt(3) == 0;
     punches = seed % 4 == 2;
     crashes = sim.random.nextInt(3) > 0;
-    faults = sim.random.nextInt(3) == 0;
+    faults = !isCalm && sim.random.nextInt(3) == 0;
     cluster.durability =
-        sim.random.nextInt(3) == 0 ? MetadataDurability.INTERVAL : MetadataDurability.ALWAYS;
+        !isCalm && sim.random.nextInt(3) == 0
+            ? MetadataDurability.INTERVAL
+            : MetadataDurability.ALWAYS;
     cluster.isShared = sim.random.nextInt(3) > 0;
     boolean isShort = keeps && seed % 8 == 0; // of memory: some is lost all the same, and told
     this.keeps = keeps && !isShort && cluster.durability == MetadataDurability.ALWAYS;
@@ -133,9 +164,10 @@ final class FlushSim {
 
     /** One after the other. */
     void change() {
-      if (ledger.count() >= CHANGES) {
+      if (areAllChangesBegun()) {
         return;
       }
+      changedAtNanos = sim.nanos();
       if (truncates && sim.random.nextInt(3) == 0) {
         int to = sim.random.nextInt(Ledger.UNITS);
         Ledger.Change c = ledger.truncate(number, to);
@@ -195,7 +227,7 @@ final class FlushSim {
               ledger.checkSize(cluster.durableSize());
             }
             hear(r);
-            if (ledger.count() < CHANGES) {
+            if (!areAllChangesBegun()) {
               inAWhile(this::flush);
             }
           });
@@ -210,7 +242,7 @@ final class FlushSim {
     }
 
     void read() {
-      if (ledger.count() >= CHANGES) {
+      if (areAllChangesBegun()) {
         return;
       }
       int unit = sim.random.nextInt(Ledger.UNITS);
@@ -229,27 +261,41 @@ final class FlushSim {
 
   /** What has no end by itself leaves room for what has to wait. */
   private void inAWhile(Runnable action) {
-    sim.after(Duration.ofMillis(sim.random.nextInt(200)), action);
+    boolean isIdle = isBrief && sim.nanos() - changedAtNanos > STUCK_NANOS;
+    sim.after(Duration.ofMillis(sim.random.nextInt(isIdle ? 3_000 : 200)), action);
+  }
+
+  private boolean areAllChangesBegun() {
+    return ledger.count() >= (isBrief ? BRIEF_CHANGES : CHANGES);
   }
 
   private void check(int unit, MemorySegment bytes, long since, int reader) {
     byte first = bytes.get(ValueLayout.JAVA_BYTE, 0);
     byte last = bytes.get(ValueLayout.JAVA_BYTE, Ledger.UNIT - 1);
     ledger.check(unit, first, since, reader);
-    ledger.check(unit, last, since, reader);
+    if (last != first) {
+      ledger.check(unit, last, since, reader);
+    }
   }
 
   /** Whatever fails does so with EIO, or since a disk is full. */
   private <T> void await(CompletionStage<Result<T>> stage, Consumer<Result<T>> then) {
     underWay++;
+    if (isCalm && sim.random.nextInt(3) == 0) {
+      inSomeSteps(sim.random.nextInt(8), this::befallCalmly);
+    }
     var unused =
         stage.whenComplete(
             (result, failure) -> {
               underWay--;
               try {
-                assertThat(failure).isNull();
+                if (failure != null) {
+                  throw new AssertionError(failure);
+                }
                 if (result instanceof Result.Failed<T>(Errno errno, String detail)) {
-                  assertThat(errno).as(detail).isIn(Errno.EIO, Errno.ENOSPC);
+                  if (isCalm || (errno != Errno.EIO && errno != Errno.ENOSPC)) {
+                    throw new AssertionError("a call failed with " + errno + ": " + detail);
+                  }
                 }
                 then.accept(result);
               } catch (RuntimeException | AssertionError e) {
@@ -261,11 +307,12 @@ final class FlushSim {
   // ---- what befalls the cluster
 
   private void befall() {
-    if (ledger.count() >= CHANGES || ++troubles > TROUBLES) {
+    if (areAllChangesBegun() || ++troubles > (isBrief ? BRIEF_TROUBLES : TROUBLES)) {
       return;
     }
     clients.get(sim.random.nextInt(clients.size())).fs.report();
-    SimOsd osd = cluster.real.get(sim.random.nextInt(cluster.real.size()));
+    SimOsd osd = anyOsd();
+    osd.set().ifPresent(this::befallSet);
     int what = sim.random.nextInt(24);
     if (crashes && what < 4) {
       if (what < 3) {
@@ -273,7 +320,10 @@ final class FlushSim {
       } else {
         osd.kill();
       }
-      checkContent(false);
+      // To read gives a new master what it lacks, which clients are to find missing, too.
+      if (sets.isEmpty() || sim.random.nextInt(4) == 0) {
+        checkContent(false);
+      }
     } else if (crashes && what == 4) {
       cluster.losePower();
     } else if (what == 5) {
@@ -299,6 +349,39 @@ final class FlushSim {
     sim.after(Duration.ofMillis(sim.random.nextInt(100)), this::befall);
   }
 
+  /** A set more often than another one. */
+  private SimOsd anyOsd() {
+    boolean isSet = !sets.isEmpty() && (isCalm || sim.random.nextBoolean());
+    return cluster.real.get(sim.random.nextInt(isSet ? sets.size() : cluster.real.size()));
+  }
+
+  private void befallSet(SimSet set) {
+    int what = sim.random.nextInt(24);
+    if (what < 6) {
+      set.troubleMember();
+    } else if (crashes && what == 6) {
+      set.losePowerSoon();
+    }
+  }
+
+  /** While a call is under way. */
+  private void befallCalmly() {
+    if (areAllChangesBegun()) {
+      return;
+    }
+    SimOsd osd = anyOsd();
+    if (sim.nanos() >= nextLossNanos && sim.random.nextInt(6) == 0) {
+      nextLossNanos = sim.nanos() + BETWEEN_LOSSES_NANOS;
+      osd.losePower();
+    } else if (sim.random.nextInt(3) == 0) {
+      osd.set().orElseThrow().troubleMember();
+    }
+  }
+
+  private void inSomeSteps(int count, Runnable action) {
+    sim.soon(count == 0 ? action : () -> inSomeSteps(count - 1, action));
+  }
+
   /** On the OSDs, whatever the clients believe. */
   private void checkContent(boolean all) {
     long now = ledger.tick();
@@ -318,10 +401,13 @@ final class FlushSim {
   }
 
   void run() {
-    sim.soon(this::befall);
+    if (!isCalm) {
+      sim.soon(this::befall);
+    }
     settle();
     cluster.lossPercent = 0;
     cluster.isMrcAway = false;
+    sets.forEach(SimSet::mendWays);
     for (SimOsd osd : cluster.real) {
       osd.heal();
       osd.standStill(false);
@@ -344,6 +430,8 @@ final class FlushSim {
       ledger.madeUp();
       checkContent(true);
     }
+    settle();
+    sets.forEach(SimSet::loseAllDisksButOne);
     cluster.real.forEach(SimOsd::losePower);
     checkContent(true);
   }
@@ -361,7 +449,9 @@ final class FlushSim {
   /** Everything comes to its end. */
   private void settle() {
     for (int most = steps + 200_000; sim.step(); steps++) {
-      assertThat(steps).as("it goes on for ever").isLessThan(most);
+      if (steps >= most) {
+        throw new AssertionError("it goes on for ever");
+      }
       if (!failures.isEmpty()) {
         throw new AssertionError(failures.getFirst());
       }

@@ -3,63 +3,148 @@ package io.troupe.gateway.fs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.gateway.content.Rules;
+import io.troupe.osd.store.SimSet;
 import io.troupe.testkit.Seeds;
-import java.util.concurrent.atomic.AtomicLong;
+import java.io.IOException;
+import java.util.EnumMap;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What clients may rely on after a flush, with many seeds of {@link FlushSim}. */
+/**
+ * What clients may rely on after a flush, with many seeds of {@link FlushSim}: over OSDs with one
+ * copy, and over sets.
+ */
 final class FlushSimTest {
-  /** Some 15 s on two cores; {@code -Dseeds=} has more. */
-  private static final long SEEDS = 2_500;
+  /** 10,000 together; {@code -Dseeds=} has another number for each. */
+  private static final long SEEDS_OF_ONE_COPY = 7_000;
+
+  private static final long SEEDS_OF_SETS = 3_000;
+
+  /** One seed in so many is a long run; the others are brief. */
+  private static final int SEEDS_PER_LONG_RUN = 5;
 
   private static final long SEEDS_WITHOUT_A_RULE = 5_000;
 
+  private static final long SEEDS_OF_A_SHORT_SEARCH = 30;
+
+  private static final int ALL_OSDS = SimCluster.STRIPING.width();
+
   @Test
   void whatWasSyncedIsThereWhateverHappens() {
-    AtomicLong runs = new AtomicLong();
-    AtomicLong synced = new AtomicLong();
-    AtomicLong steps = new AtomicLong();
+    run(SEEDS_OF_ONE_COPY, false);
+  }
+
+  @Test
+  void whatWasSyncedIsThereWhateverHappensToSets() {
+    run(SEEDS_OF_SETS, true);
+  }
+
+  private static void run(long seeds, boolean hasSets) {
+    Totals totals = new Totals();
     Seeds.each(
-        SEEDS,
+        seeds,
         seed -> {
-          FlushSim sim = new FlushSim(seed, Rules.ALL, seed % 2 == 0, "");
+          int sets = !hasSets ? 0 : seed % 7 == 0 ? ALL_OSDS : 1;
+          FlushSim sim = new FlushSim(seed, Rules.ALL, seed % 2 == 0, "", sets);
           sim.stops = true;
           sim.isLate = seed % 3 == 0;
+          sim.isBrief = seed % SEEDS_PER_LONG_RUN != 0;
           sim.run();
-          runs.incrementAndGet();
-          synced.addAndGet(sim.synced);
-          steps.addAndGet(sim.steps);
+          totals.add(sim);
         });
     System.out.printf(
-        "%,d seeds, %,d steps, %,d flushes that succeeded%n",
-        runs.get(), steps.get(), synced.get());
-    assertThat(synced.get()).isGreaterThan(2 * runs.get());
+        "%s: %,d seeds, %,d steps, %,d flushes that succeeded%n",
+        hasSets ? "sets" : "one copy", totals.runs, totals.steps, totals.synced);
+    if (hasSets) {
+      System.out.printf(
+          "sets: %s, %,d seeds in which no call may fail%n", totals.ofSets, totals.calm);
+    }
+    assertThat(totals.synced).isGreaterThan(2 * totals.runs);
+  }
+
+  private static final class Totals {
+    final Map<SimSet.Event, Integer> ofSets = new EnumMap<>(SimSet.Event.class);
+    long runs;
+    long calm;
+    long steps;
+    long synced;
+
+    synchronized void add(FlushSim sim) {
+      runs++;
+      calm += sim.isCalm ? 1 : 0;
+      steps += sim.steps;
+      synced += sim.synced;
+      for (SimSet.Event event : SimSet.Event.values()) {
+        sim.sets.forEach(set -> ofSets.merge(event, set.count(event), Integer::sum));
+      }
+    }
   }
 
   @ParameterizedTest
   @EnumSource(Rules.Rule.class)
   void aRuleThatIsLeftOutIsMissed(Rules.Rule rule) {
-    assertThat(
-            Seeds.anyFails(
-                knownToFail(rule),
-                SEEDS_WITHOUT_A_RULE,
-                seed ->
-                    new FlushSim(seed, Rules.without(rule), rule == Rules.Rule.SYNC_REWRITES, "")
-                        .run()))
-        .as("without the rule: " + rule)
-        .isTrue();
+    requireMissed(rule.name(), knownToFail(rule), seed -> without(rule, seed, 0).run());
+  }
+
+  /**
+   * With the seed where the search begins. Not the two about what closes leave to OSDs to sync: a
+   * set has that on a majority when it answers.
+   */
+  @ParameterizedTest
+  @CsvSource({
+    "COMPARE_INCARNATIONS, 4",
+    "SYNC_AGAIN, 905",
+    "TELL_WRITES_OF_A_LOSS, 141",
+    "COUNT_WRITES_OF_THEIR_EPOCH, 111",
+    "WAIT_FOR_TRUNCATE, 564",
+    "REPORT_AGAIN, 168",
+    "FLUSH_IN_TURN, 13",
+    "SYNC_REWRITES, 120"
+  })
+  void aRuleOfClientsThatIsLeftOutIsMissedOverSets(Rules.Rule rule, long first) throws IOException {
+    new FlushSim(first, Rules.ALL, rule == Rules.Rule.SYNC_REWRITES, "", ALL_OSDS).run();
+
+    requireMissed(rule.name(), first, seed -> without(rule, seed, ALL_OSDS).run());
+  }
+
+  private static FlushSim without(Rules.Rule rule, long seed, int sets) throws IOException {
+    return new FlushSim(seed, Rules.without(rule), rule == Rules.Rule.SYNC_REWRITES, "", sets);
   }
 
   /** Those of {@code osd.replica.Ranks}. */
   @ParameterizedTest
   @ValueSource(strings = {"KEEP_NEWER", "FIRST_TIME_COUNTS", "KEEP_CUTS"})
   void oldBytesComeOverNewerOnesWhereAnOsdLeavesARuleOut(String rule) {
-    assertThat(
-            Seeds.anyFails(
-                1, SEEDS_WITHOUT_A_RULE, seed -> new FlushSim(seed, Rules.ALL, true, rule).run()))
+    requireMissed(rule, 1, seed -> new FlushSim(seed, Rules.ALL, true, rule, 0).run());
+  }
+
+  @ParameterizedTest
+  @EnumSource(SimSet.Rule.class)
+  void aRuleOfSetsThatIsLeftOutIsMissed(SimSet.Rule rule) throws IOException {
+    long first = rule == SimSet.Rule.LEAVE_WHEN_FILLED ? 173 : 2;
+    new FlushSim(first, Rules.ALL, true, "", 1).run();
+
+    requireMissed(
+        rule.name(), first, seed -> new FlushSim(seed, Rules.ALL, true, rule.name(), 1).run());
+  }
+
+  private static void requireMissed(String rule, long firstSeed, Seeds.Run run) {
+    Seeds.Run telling =
+        seed -> {
+          try {
+            run.run(seed);
+          } catch (AssertionError e) {
+            if (seed > firstSeed + SEEDS_OF_A_SHORT_SEARCH) {
+              System.out.printf("begin the search without %s at seed %d%n", rule, seed);
+            }
+            throw e;
+          }
+        };
+    assertThat(Seeds.anyFails(firstSeed, SEEDS_WITHOUT_A_RULE, telling))
         .as("without the rule: " + rule)
         .isTrue();
   }

@@ -3,6 +3,9 @@ package io.troupe.gateway.fs;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
@@ -49,8 +52,18 @@ final class RealOsds extends SimCluster {
   /** Nobody answers who asks it. */
   boolean isMrcAway;
 
-  RealOsds(SimTimer sim, Runnable lost, String ruleLeftOut) throws IOException {
+  /**
+   * Makes one.
+   *
+   * @param sets so many of the file's OSDs are sets of three: the first ones
+   */
+  RealOsds(SimTimer sim, int sets, Runnable lost, String ruleLeftOut) throws IOException {
     super(sim);
+    for (int i = 0; i < sets; i++) {
+      osds.set(i, new Osd(OsdId.ofSet(i + 1)));
+    }
+    List<OsdId> ids = osds.stream().map(osd -> osd.id).toList();
+    xlocs = new XLocSet(1, List.of(new ReplicaLocation(STRIPING, ids)));
     SimOsd.Events events =
         new SimOsd.Events() {
           @Override
@@ -68,8 +81,8 @@ final class RealOsds extends SimCluster {
             lost.run();
           }
         };
-    for (int i = 0; i < osds.size(); i++) {
-      real.add(new SimOsd(FILE, events, sim.random, ruleLeftOut));
+    for (OsdId id : ids) {
+      real.add(new SimOsd(id, FILE, events, sim.random, ruleLeftOut));
     }
   }
 
@@ -82,6 +95,19 @@ final class RealOsds extends SimCluster {
     CompletableFuture<Result<T>> answer = new CompletableFuture<>();
     sim.after(ANSWER_WITHIN, () -> answer.complete(Result.failed(Errno.EAGAIN, "no MRC")));
     return answer;
+  }
+
+  /** Where a set is between two masters the MRC has the client ask again for its truncate. */
+  @Override
+  public <T> CompletionStage<Result<T>> askFile(
+      FileId file, Function<ActorRef<Result<T>>, FileCommand> command) {
+    boolean hasSets = osds.getFirst().id.isSet();
+    return super.askFile(file, command)
+        .thenApply(
+            result ->
+                hasSets && result instanceof Result.Failed<T> f && f.errno() == Errno.EIO
+                    ? Result.failed(Errno.EAGAIN, f.detail())
+                    : result);
   }
 
   private SimOsd real(OsdId id) {
@@ -135,8 +161,10 @@ final class RealOsds extends SimCluster {
   @Override
   public CompletionStage<Result<Transfer>> transfer(
       OsdId id, ObjectRequest r, MemorySegment memory, Duration patience) {
+    Duration limit = patience.multipliedBy(2);
+    // The way to a master that is gone breaks, and the client looks for the next one.
     return sent(
-        patience.multipliedBy(2),
+        id.isSet() && limit.compareTo(ANSWER_WITHIN) > 0 ? ANSWER_WITHIN : limit,
         answer -> {
           MemorySegment payload =
               r.kind() != ObjectRequest.Kind.READ

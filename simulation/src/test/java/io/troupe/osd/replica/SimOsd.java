@@ -5,6 +5,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.replica.Synced;
 import io.troupe.actors.stream.ObjectRequest;
@@ -12,6 +13,8 @@ import io.troupe.actors.stream.Responder;
 import io.troupe.osd.OsdSettings;
 import io.troupe.osd.store.Extract;
 import io.troupe.osd.store.FileObjects;
+import io.troupe.osd.store.SimSet;
+import io.troupe.osd.store.SimStorage;
 import io.troupe.osd.store.SimStore;
 import io.troupe.osd.store.StoreFailure;
 import java.io.IOException;
@@ -29,7 +32,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * An OSD with one file: its real core and object store, over a disk and a log in memory that lose
  * what was not synced, fail, are full or stand still. Whoever asks it may wait for ever: after a
- * crash nobody answers.
+ * crash nobody answers. Where it is a {@link SimSet}, what befalls it befalls the master, and
+ * another member goes on.
  */
 public final class SimOsd {
   /** What happens, and when. */
@@ -51,7 +55,7 @@ public final class SimOsd {
   private final FileId file;
   private final Events events;
   private final Random random;
-  private final SimStore store;
+  private final SimStorage store;
 
   /** Absent where the file could not be opened: who asks next tries again. */
   private @Nullable ReplicaCore core;
@@ -74,15 +78,35 @@ public final class SimOsd {
   /**
    * Makes one.
    *
-   * @param leftOut the name of a {@link Ranks.Rule}, or nothing
+   * @param id tells whether it is a set
+   * @param leftOut the name of a {@link Ranks.Rule} or a {@link SimSet.Rule}, or nothing
    */
-  public SimOsd(FileId file, Events events, Random random, String leftOut) throws IOException {
+  public SimOsd(OsdId id, FileId file, Events events, Random random, String leftOut)
+      throws IOException {
     this.rules = EnumSet.allOf(Ranks.Rule.class);
     this.rules.removeIf(rule -> rule.name().equals(leftOut));
     this.file = file;
     this.events = events;
     this.random = random;
-    this.store = SimStore.later(random.nextLong(), 0, random.nextInt(2) * 1000, 1 << 20);
+    this.store =
+        id.isSet()
+            ? new SimSet(id, random.nextLong(), this::after, leftOut)
+            : new SimStorage.Single(
+                SimStore.later(random.nextLong(), 0, random.nextInt(2) * 1000, 1 << 20));
+  }
+
+  /** What a set does by itself may leave work, or end its master. */
+  private void after(Duration delay, Runnable event) {
+    events.after(
+        delay,
+        () -> {
+          event.run();
+          goOn();
+        });
+  }
+
+  public Optional<SimSet> set() {
+    return store instanceof SimSet set ? Optional.of(set) : Optional.empty();
   }
 
   private void begin() {
@@ -216,7 +240,8 @@ public final class SimOsd {
     if ((logFirst && store.commit())
         || store.runSync()
         || store.runBackground()
-        || store.commit()) {
+        || store.commit()
+        || store.isDead()) {
       goOn();
     }
   }
