@@ -5,10 +5,12 @@ import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.lsm.replicated.MemberId;
 import io.troupe.osd.set.Copies;
 import io.troupe.osd.set.CopyId;
+import io.troupe.osd.set.CopyState;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
@@ -214,6 +216,22 @@ final class SimMembers implements Copies {
   @Override
   public CompletionStage<Long> identity(NodeId member) {
     return ask(member, m -> CopyId.of(m.disk));
+  }
+
+  @Override
+  public CompletionStage<Optional<CopyState>> state(NodeId member) {
+    return ask(member, m -> Optional.of(CopyState.of(m.disk, m.incarnation)));
+  }
+
+  @Override
+  public CompletionStage<Void> mark(NodeId member, CopyState seen, CopyState next) {
+    return ask(
+            member,
+            m -> {
+              CopyState.advance(m.disk, m.incarnation, seen, next);
+              return true;
+            })
+        .thenAccept(done -> {});
   }
 
   @Override
