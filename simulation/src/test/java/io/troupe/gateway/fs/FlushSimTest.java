@@ -97,12 +97,12 @@ final class FlushSimTest {
   @ParameterizedTest
   @CsvSource({
     "COMPARE_INCARNATIONS, 4",
-    "SYNC_AGAIN, 905",
+    "SYNC_AGAIN, 1970",
     "TELL_WRITES_OF_A_LOSS, 141",
-    "COUNT_WRITES_OF_THEIR_EPOCH, 111",
+    "COUNT_WRITES_OF_THEIR_EPOCH, 671",
     "WAIT_FOR_TRUNCATE, 564",
-    "REPORT_AGAIN, 168",
-    "FLUSH_IN_TURN, 13",
+    "REPORT_AGAIN, 633",
+    "FLUSH_IN_TURN, 49",
     "SYNC_REWRITES, 120"
   })
   void aRuleOfClientsThatIsLeftOutIsMissedOverSets(Rules.Rule rule, long first) throws IOException {
