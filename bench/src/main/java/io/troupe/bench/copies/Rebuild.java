@@ -27,6 +27,10 @@ import java.util.concurrent.TimeUnit;
  */
 record Rebuild(Cluster cluster, Path mount, Path disk) {
   private static final int FILE_MIB = 64;
+
+  /** Times as long as the writer is timed: until then it waits for compilers. */
+  private static final int WARMING = 6;
+
   private static final Duration LIMIT = Duration.ofMinutes(20);
   private static final long LOOK_MILLIS = 100;
 
@@ -81,7 +85,7 @@ record Rebuild(Cluster cluster, Path mount, Path disk) {
   }
 
   private void inUse(Duration time) throws IOException, InterruptedException {
-    Stopwatch unusedWarming = Writes.small(mount, time, () -> true);
+    Stopwatch unusedWarming = Writes.small(mount, time.multipliedBy(WARMING), () -> true);
     Stopwatch before = Writes.small(mount, time, () -> true);
     Node victim = fullest();
     Loss loss = new Loss(victim);
