@@ -222,7 +222,7 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
     }
     Optional<DirectoryState> otherSets =
         core.heal(state, masterships::bytes, time.instant())
-            .or(() -> core.grow(state, time.instant()));
+            .or(() -> core.grow(state, masterships::bytes, time.instant()));
     if (otherSets.isPresent()) {
       return Effect().persist(otherSets.get()).thenRun(this::publish);
     }

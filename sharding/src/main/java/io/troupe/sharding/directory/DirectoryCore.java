@@ -210,21 +210,30 @@ final class DirectoryCore {
     if (now.isBefore(nextMove) || !SetPlan.isAtRest(state.sets(), online)) {
       return Optional.empty();
     }
-    Optional<OsdSet> moved =
-        SetPlan.move(
-            state.sets(),
-            online,
-            state.draining()::contains,
-            !limits.balanceInterval().isZero() && state.protocol() >= Protocol.DRAINING,
-            bytes);
+    Optional<OsdSet> moved = move(state, online, bytes);
     if (moved.isEmpty() || state.draining().isEmpty()) { // somebody may wait for a drain
       nextMove = now.plus(MOVE_INTERVAL);
     }
     return moved.map(m -> state.with(List.of(m)));
   }
 
-  /** Adds sets until there are as many as OSDs that stay; empty where there is nothing to do. */
-  Optional<DirectoryState> grow(DirectoryState state, Instant now) {
+  private Optional<OsdSet> move(
+      DirectoryState state, List<ServiceRecord> online, ToLongFunction<OsdSet> bytes) {
+    return SetPlan.move(
+        state.sets(),
+        online,
+        state.draining()::contains,
+        !limits.balanceInterval().isZero() && state.protocol() >= Protocol.DRAINING,
+        bytes);
+  }
+
+  /**
+   * Adds sets until there are as many as OSDs that stay, when those that there are have spread;
+   * empty where there is nothing to do.
+   *
+   * @param bytes how much a set holds; 0 where nobody knows
+   */
+  Optional<DirectoryState> grow(DirectoryState state, ToLongFunction<OsdSet> bytes, Instant now) {
     List<ServiceRecord> staying = staying(state, now);
     List<ServiceRecord> steady = staying.stream().filter(s -> isThereFor(s, STEADY, now)).toList();
     if (steady.size() < staying.size()
@@ -234,7 +243,22 @@ final class DirectoryCore {
     List<OsdSet> more = SetPlan.grown(state.sets(), steady);
     return more.isEmpty()
         ? Optional.empty()
-        : Optional.of(state.with(more)).filter(s -> !isFull(s));
+        : Optional.of(state.with(more)).filter(s -> !isFull(s) && haveSpread(state, bytes, now));
+  }
+
+  /**
+   * Whether no set moves, or is about to. Shares are counted in places: empty sets would fill those
+   * of new OSDs, and content would stay on the old ones for good. A set of which one is away does
+   * not move just now, but may when that one is back.
+   */
+  private boolean haveSpread(DirectoryState state, ToLongFunction<OsdSet> bytes, Instant now) {
+    List<ServiceRecord> online = onlineOsds(state, now);
+    Set<NodeId> there = SetPlan.nodes(online);
+    return SetPlan.isAtRest(state.sets(), online)
+        && state.sets().stream()
+            .flatMap(s -> s.keepers().keepers().stream())
+            .allMatch(n -> there.contains(n) || isGone(state, n, now))
+        && move(state, online, bytes).isEmpty();
   }
 
   private boolean isThereFor(ServiceRecord online, Duration least, Instant now) {

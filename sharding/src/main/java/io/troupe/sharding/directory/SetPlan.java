@@ -183,7 +183,7 @@ final class SetPlan {
     return !isFull(taker) && taker.freeBytes() - taker.capacityBytes() / PART_FULL > bytes;
   }
 
-  private static Set<NodeId> nodes(List<ServiceRecord> services) {
+  static Set<NodeId> nodes(List<ServiceRecord> services) {
     return services.stream().map(ServiceRecord::node).collect(Collectors.toSet());
   }
 

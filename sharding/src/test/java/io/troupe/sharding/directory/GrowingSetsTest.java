@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.Role;
@@ -45,7 +46,7 @@ final class GrowingSetsTest {
                 node(n), List.of(Role.OSD), "h" + n + ":1", Optional.empty(), 1_000, 900, build);
         core.heartbeat(state, osd, now).orThrow().ifPresent(next -> state = next);
       }
-      core.grow(state, now).ifPresent(next -> state = next);
+      core.grow(state, set -> 0, now).ifPresent(next -> state = next);
     }
   }
 
@@ -96,13 +97,15 @@ final class GrowingSetsTest {
   void noneIsMadeForAnOsdThatTakesThePlaceOfOneThatDrains() {
     threeOsdsKeep(3);
     state = core.drain(state, node(1), true, now).orThrow().orElseThrow();
+    PartitionRecord drained = PartitionRecord.first(List.of(node(2), node(3), node(4)));
+    state = state.with(state.sets().stream().map(s -> s.keptBy(drained)).toList());
 
     run(4, 2 * STEADY);
     assertThat(state.sets()).hasSize(3);
 
     run(5, 2 * STEADY);
     assertThat(state.sets()).hasSize(4);
-    assertThat(setsOf(1)).isEqualTo(3);
+    assertThat(setsOf(1)).isZero();
   }
 
   @Test
