@@ -104,14 +104,18 @@ public record DirectoryView(
 
   /**
    * Whether what a group with these members keeps may be in danger: one of them is away or lacks
-   * something; or they are two, which can never lose any, and some OSD is away.
+   * something; or they are two, which can never lose any, and some set changes or misses a member.
    */
   public boolean endangers(List<MemberStatus> members) {
-    return members.stream()
-            .anyMatch(
-                m -> !m.isWhole() || service(m.node()).filter(ServiceStatus::online).isEmpty())
+    return members.stream().anyMatch(m -> !m.isWhole() || isAway(m.node()))
         || (members.size() == 2
-            && services.stream().anyMatch(s -> !s.online() && s.record().has(Role.OSD)));
+            && sets.stream()
+                .map(OsdSet::keepers)
+                .anyMatch(k -> !k.isSettled() || k.members().stream().anyMatch(this::isAway)));
+  }
+
+  private boolean isAway(NodeId node) {
+    return service(node).filter(ServiceStatus::online).isEmpty();
   }
 
   /** This view or the other: replies may overtake each other. */

@@ -115,7 +115,7 @@ final class Copies {
         "the next OSD that fails may put %d of them out of reach".formatted(endangered.size());
     LongSummaryStatistics files = files(endangered);
     if (files.getCount() == 0) {
-      return sets + ", whose files are not counted yet";
+      return sets + ", whose files are not counted";
     }
     long uncounted = endangered.size() - files.getCount();
     return "%s, with up to %s%s"
@@ -124,7 +124,7 @@ final class Copies {
             Words.count(files.getSum(), "file"),
             uncounted == 0
                 ? ""
-                : " and those of " + Words.count(uncounted, "set") + " not counted yet");
+                : " and those of " + Words.count(uncounted, "set") + " not counted");
   }
 
   /** How many copies are missing, what one more failure would do, and how long that lasts. */

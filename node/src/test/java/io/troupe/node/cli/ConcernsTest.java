@@ -186,7 +186,7 @@ class ConcernsTest {
     assertThat(of(osds.subList(0, 2), set, served(1, 1, new MemberStatus(node(3), true, 0))))
         .containsExactly(
             "content has copies missing, in 1 of 1 sets of OSDs (degraded); the next OSD that"
-                + " fails may put 1 of them out of reach, whose files are not counted yet;"
+                + " fails may put 1 of them out of reach, whose files are not counted;"
                 + " there is no other OSD to make them on: start one");
     List<ServiceStatus> another = List.of(osds.get(0), osds.get(1), osd(4, "d", ""));
     assertThat(of(another, set))
@@ -218,7 +218,7 @@ class ConcernsTest {
         .contains("2 of them out of reach, with up to 742 files;");
     assertThat(all.json()).containsEntry("degraded", true).containsEntry("endangeredFiles", 742L);
     assertThat(some.missing().orElseThrow())
-        .contains("up to 700 files and those of 1 set not counted yet;");
+        .contains("up to 700 files and those of 1 set not counted;");
     assertThat(some.json()).doesNotContainKey("endangeredFiles");
   }
 
@@ -234,11 +234,43 @@ class ConcernsTest {
     List<MemberStatus> whole = counted(1, 0).members();
 
     assertThat(view.endangers(whole)).isFalse();
-    assertThat(view.endangers(whole.subList(0, 2))).isTrue();
     assertThat(view.endangers(served(1, 1, new MemberStatus(node(3), true, 99)).members()))
         .isTrue();
     assertThat(view.endangers(served(1, 1, new MemberStatus(node(4), true, 100)).members()))
         .isTrue();
+  }
+
+  @Test
+  void filesOfASetOfTwoAreCountedWhileAnotherSetHealsAndNoLonger() {
+    ServiceRecord dead = osd(4, "d", "").record();
+    PartitionRecord hit = PartitionRecord.first(List.of(node(1), node(2), node(4)));
+    List<NodeId> healed = List.of(node(1), node(2), node(3));
+
+    assertThat(countsTwo(dead, hit)).isTrue();
+    assertThat(countsTwo(dead.givenUp(), hit)).isTrue();
+    assertThat(countsTwo(dead.givenUp(), hit.wanting(healed))).isTrue();
+    assertThat(
+            countsTwo(dead.givenUp(), PartitionRecord.first(healed.subList(0, 2)).wanting(healed)))
+        .isTrue();
+    assertThat(countsTwo(dead, PartitionRecord.first(healed))).isFalse();
+  }
+
+  /** Whether the master of a set of two that are well counts, beside that other set. */
+  private static boolean countsTwo(ServiceRecord offline, PartitionRecord other) {
+    return new DirectoryView(
+            new ViewVersion(1, 1),
+            List.of(
+                osd(1, "a", ""),
+                osd(2, "b", ""),
+                osd(3, "c", ""),
+                new ServiceStatus(offline, false, 0)),
+            List.of(),
+            Optional.empty(),
+            2,
+            List.of(
+                new OsdSet(1, PartitionRecord.first(List.of(node(1), node(2)))),
+                new OsdSet(2, other)))
+        .endangers(counted(1, 0).members().subList(0, 2));
   }
 
   /** Three that vote are no three copies. */
