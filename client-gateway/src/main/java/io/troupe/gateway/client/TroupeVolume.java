@@ -24,7 +24,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
 import java.util.concurrent.SubmissionPublisher;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -35,11 +34,6 @@ import java.util.function.Function;
  */
 public final class TroupeVolume implements AutoCloseable {
   private static final int PAGE_ENTRIES = 512;
-
-  /** A small file moves in some commits; a large one takes as long as it takes. */
-  private static final long FIRST_LOOK_MILLIS = 20;
-
-  private static final long LAST_LOOK_MILLIS = 500;
 
   private final String name;
   private final VolumeFileSystem fs;
@@ -245,8 +239,7 @@ public final class TroupeVolume implements AutoCloseable {
   public CompletionStage<Done> setReplicas(
       String path, int copies, Consumer<ReplicasStatus> progress) {
     return named(path, fs.prepareReplicas(copies))
-        .thenCompose(ready -> inodeOf(path))
-        .thenCompose(inode -> moved(path, inode, copies, progress, FIRST_LOOK_MILLIS));
+        .thenCompose(ready -> at(path, inode -> fs.setReplicas(inode, copies, progress)));
   }
 
   /**
@@ -257,22 +250,6 @@ public final class TroupeVolume implements AutoCloseable {
     return named(directory, fs.prepareReplicas(copies))
         .thenCompose(ready -> at(directory, inode -> fs.setNewFileReplicas(inode, copies)))
         .thenApply(changed -> Done.DONE);
-  }
-
-  private CompletionStage<Done> moved(
-      String path, long inode, int copies, Consumer<ReplicasStatus> progress, long pauseMillis) {
-    return named(path, fs.setReplicas(inode, copies))
-        .thenCompose(
-            status -> {
-              progress.accept(status);
-              if (status.isDone()) {
-                return CompletableFuture.completedFuture(Done.DONE);
-              }
-              long next = Math.min(2 * pauseMillis, LAST_LOOK_MILLIS);
-              return new CompletableFuture<Done>()
-                  .completeOnTimeout(Done.DONE, pauseMillis, TimeUnit.MILLISECONDS)
-                  .thenCompose(waited -> moved(path, inode, copies, progress, next));
-            });
   }
 
   /** How much space there is, and how many files. */

@@ -46,6 +46,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -391,6 +392,16 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    */
   public CompletionStage<Result<ReplicasStatus>> setReplicas(long inode, int copies) {
     return mrc.ask(new FileId(volume, inode), r -> new FileCommand.SetReplicas(copies, r));
+  }
+
+  /**
+   * The same, asked until it is done or fails.
+   *
+   * @param progress is told each answer, one after the other, on the common pool
+   */
+  public CompletionStage<Result<Done>> setReplicas(
+      long inode, int copies, Consumer<ReplicasStatus> progress) {
+    return ReplicasPoll.untilDone(() -> setReplicas(inode, copies), progress);
   }
 
   /**

@@ -15,11 +15,10 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Callable;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -39,11 +38,6 @@ import picocli.CommandLine.ParentCommand;
 final class ReplicasSetCommand implements Callable<Integer> {
   /** Small files take some commits each, one after the other. */
   private static final int FILES_AT_ONCE = 32;
-
-  /** A small file moves in some commits; a large one takes as long as it takes. */
-  private static final long FIRST_LOOK_MILLIS = 20;
-
-  private static final long LAST_LOOK_MILLIS = 500;
 
   private static final long SHOW_NANOS = 1_000_000_000L;
 
@@ -141,26 +135,17 @@ final class ReplicasSetCommand implements Callable<Integer> {
 
   private void begin(VolumeFileSystem fs, long inode, String name) throws InterruptedException {
     free.acquire();
-    follow(fs, inode, name, 0, FIRST_LOOK_MILLIS);
-  }
-
-  /** Asks again and again: that is what has the next part of a striped file begin. */
-  private void follow(
-      VolumeFileSystem fs, long inode, String name, long copiedBefore, long pauseMillis) {
+    AtomicLong before = new AtomicLong();
+    Consumer<ReplicasStatus> progress =
+        now -> {
+          copiedBytes.addAndGet(
+              Math.max(0, now.copiedBytes() - before.getAndSet(now.copiedBytes())));
+          show();
+        };
     var unused =
-        outcome(fs.setReplicas(inode, copies))
+        outcome(fs.setReplicas(inode, copies, progress))
             .thenAccept(
                 result -> {
-                  if (result instanceof Result.Ok<ReplicasStatus>(ReplicasStatus now)) {
-                    copiedBytes.addAndGet(Math.max(0, now.copiedBytes() - copiedBefore));
-                    show();
-                    if (!now.isDone()) {
-                      long next = Math.min(2 * pauseMillis, LAST_LOOK_MILLIS);
-                      CompletableFuture.delayedExecutor(pauseMillis, TimeUnit.MILLISECONDS)
-                          .execute(() -> follow(fs, inode, name, now.copiedBytes(), next));
-                      return;
-                    }
-                  }
                   ended(name, done, result);
                   free.release();
                 });

@@ -1,0 +1,48 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.ReplicasStatus;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** Asks again and again how far a file has moved: that has the next part of a striped one begin. */
+final class ReplicasPoll {
+  /** A small file moves in some commits; a large one takes as long as it takes. */
+  private static final long FIRST_LOOK_MILLIS = 20;
+
+  private static final long LAST_LOOK_MILLIS = 500;
+
+  private ReplicasPoll() {}
+
+  static CompletionStage<Result<Done>> untilDone(
+      Supplier<CompletionStage<Result<ReplicasStatus>>> ask, Consumer<ReplicasStatus> progress) {
+    return look(ask, progress, FIRST_LOOK_MILLIS);
+  }
+
+  private static CompletionStage<Result<Done>> look(
+      Supplier<CompletionStage<Result<ReplicasStatus>>> ask,
+      Consumer<ReplicasStatus> progress,
+      long pauseMillis) {
+    return ask.get()
+        .thenComposeAsync( // the caller's code may block, which no actor's thread must
+            answer ->
+                switch (answer) {
+                  case Result.Failed<ReplicasStatus>(Errno errno, String detail) ->
+                      CompletableFuture.completedFuture(Result.<Done>failed(errno, detail));
+                  case Result.Ok<ReplicasStatus>(ReplicasStatus status) -> {
+                    progress.accept(status);
+                    long next = Math.min(2 * pauseMillis, LAST_LOOK_MILLIS);
+                    yield status.isDone()
+                        ? CompletableFuture.completedFuture(Result.ok(Done.DONE))
+                        : new CompletableFuture<Done>()
+                            .completeOnTimeout(Done.DONE, pauseMillis, TimeUnit.MILLISECONDS)
+                            .thenCompose(waited -> look(ask, progress, next));
+                  }
+                });
+  }
+}
