@@ -22,7 +22,8 @@ final class Addresses {
   static String hostId() {
     try {
       String boot = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
-      return boot + "/" + InetAddress.getLocalHost().getHostName();
+      // Not by InetAddress: that fails where no name server knows the name.
+      return boot + "/" + Files.readAllLines(Path.of("/proc/sys/kernel/hostname")).getFirst();
     } catch (IOException e) {
       return UUID.randomUUID().toString();
     }
