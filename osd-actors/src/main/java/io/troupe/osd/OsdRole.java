@@ -64,6 +64,8 @@ public final class OsdRole implements AutoCloseable {
   /** Who is left to be cleared is woken so often. */
   private static final Duration WAKE_INTERVAL = Duration.ofSeconds(10);
 
+  private static final long LOGGED_BY_A_USE = 4096;
+
   private final ActorSystem<?> system;
   private final Path objects;
   private final OsdId osd;
@@ -198,13 +200,16 @@ public final class OsdRole implements AutoCloseable {
         DispatcherSelector.fromConfig(DISPATCHER));
   }
 
-  /** Of what clients write by way of other OSDs this one sees the commits. */
+  /**
+   * What clients write by way of other OSDs shows in the log. By its bytes: a set that waits for a
+   * newcomer commits nothing several times a second.
+   */
   private HealingPace healingPace() {
     Store records = LsmStores.get(system).store();
     return new HealingPace(
         settings.healBytesPerSecond(),
         settings.healSharePercent(),
-        () -> clientRequests.sum() + records.stats().commits(),
+        () -> clientRequests.sum() + records.stats().walBytes() / LOGGED_BY_A_USE,
         System.nanoTime());
   }
 
