@@ -11,7 +11,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Locale;
-import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
@@ -20,56 +19,56 @@ enum Fault {
   /** A node with metadata is killed, and started again after a while. */
   KILL("kill -9 of a node with metadata") {
     @Override
-    void happen(Cluster cluster, Random random) throws Exception {
-      killed(any(cluster.metadata(), random), random);
+    void happen(Cluster cluster, Dice dice) throws Exception {
+      killed(dice.any(cluster.metadata()), dice);
     }
   },
   /** The one that serves the volume. */
   MASTER("kill -9 of the one that serves the volume") {
     @Override
-    void happen(Cluster cluster, Random random) throws Exception {
-      killed(cluster.master(), random);
+    void happen(Cluster cluster, Dice dice) throws Exception {
+      killed(cluster.master(), dice);
     }
   },
   /** The one that serves the directory. */
   DIR("kill -9 of the one that serves the directory") {
     @Override
-    void happen(Cluster cluster, Random random) throws Exception {
-      killed(cluster.directory(), random);
+    void happen(Cluster cluster, Dice dice) throws Exception {
+      killed(cluster.directory(), dice);
     }
   },
-  /** One stands still for up to half a minute, and goes on as if nothing had been. */
-  STOP("a node with metadata stands still for up to 30 s") {
+  /** One stands still for a while, and goes on as if nothing had been. */
+  STOP("a node with metadata stands still") {
     @Override
-    void happen(Cluster cluster, Random random) throws Exception {
-      stopped(masterOrAny(cluster, random), cluster, random);
+    void happen(Cluster cluster, Dice dice) throws Exception {
+      stopped(masterOrAny(cluster, dice), cluster, dice);
     }
   },
   CUT("one is cut off from the network") {
     @Override
-    void happen(Cluster cluster, Random random) throws Exception {
-      disturbed(masterOrAny(cluster, random), cluster, random, Network.Host::cut);
+    void happen(Cluster cluster, Dice dice) throws Exception {
+      disturbed(masterOrAny(cluster, dice), cluster, dice, Network.Host::cut);
     }
   },
   MUTE("one hears the others and is not heard") {
     @Override
-    void happen(Cluster cluster, Random random) throws Exception {
-      disturbed(masterOrAny(cluster, random), cluster, random, Network.Host::mute);
+    void happen(Cluster cluster, Dice dice) throws Exception {
+      disturbed(masterOrAny(cluster, dice), cluster, dice, Network.Host::mute);
     }
   },
   DEAF("one is heard and hears nothing") {
     @Override
-    void happen(Cluster cluster, Random random) throws Exception {
-      disturbed(masterOrAny(cluster, random), cluster, random, Network.Host::deafen);
+    void happen(Cluster cluster, Dice dice) throws Exception {
+      disturbed(masterOrAny(cluster, dice), cluster, dice, Network.Host::deafen);
     }
   },
   /** OSDs, too; mounts stay. */
   ROLL("all but the gateways are stopped in order and started anew, one after the other") {
     @Override
-    void happen(Cluster cluster, Random random) throws Exception {
+    void happen(Cluster cluster, Dice dice) throws Exception {
       List<Node> order = new ArrayList<>(cluster.metadata());
       order.addAll(cluster.osds());
-      Collections.shuffle(order, random);
+      Collections.shuffle(order, dice.random());
       for (Node node : order) {
         node.terminate();
         node.launch();
@@ -77,37 +76,37 @@ enum Fault {
       }
     }
   },
-  OSD("kill -9 of an OSD, started anew after up to 8 s") {
+  OSD("kill -9 of an OSD") {
     @Override
-    void happen(Cluster cluster, Random random) throws Exception {
-      killed(any(cluster.osds(), random), random);
+    void happen(Cluster cluster, Dice dice) throws Exception {
+      killed(dice.any(cluster.osds()), dice);
     }
   },
-  FREEZE("an OSD stands still for up to 30 s") {
+  FREEZE("an OSD stands still") {
     @Override
-    void happen(Cluster cluster, Random random) throws Exception {
-      stopped(any(cluster.osds(), random), cluster, random);
+    void happen(Cluster cluster, Dice dice) throws Exception {
+      stopped(dice.any(cluster.osds()), cluster, dice);
     }
   },
   PULL("an OSD is cut off from the network") {
     @Override
-    void happen(Cluster cluster, Random random) throws Exception {
-      disturbed(any(cluster.osds(), random), cluster, random, Network.Host::cut);
+    void happen(Cluster cluster, Dice dice) throws Exception {
+      disturbed(dice.any(cluster.osds()), cluster, dice, Network.Host::cut);
     }
   },
   FLIP("bytes on the disk of an OSD have changed") {
     @Override
-    void happen(Cluster cluster, Random random) throws Exception {
+    void happen(Cluster cluster, Dice dice) throws Exception {
       cluster.awaitCopies();
-      Rot.spoil(any(cluster.osds(), random).data(), random);
+      Rot.spoil(dice.any(cluster.osds()).data(), dice.random());
     }
   },
   /** Somebody else has to take its place before another one is lost. */
   LOSE("an OSD is killed and loses its disk; it begins anew with an empty one") {
     @Override
-    void happen(Cluster cluster, Random random) throws Exception {
+    void happen(Cluster cluster, Dice dice) throws Exception {
       cluster.awaitCopies();
-      Node victim = any(cluster.osds(), random);
+      Node victim = dice.any(cluster.osds());
       victim.kill();
       Scratch.delete(victim.data());
       victim.launch();
@@ -118,9 +117,9 @@ enum Fault {
   /** Its index stays. */
   EMPTY("an OSD is killed, and comes back without any of its blocks") {
     @Override
-    void happen(Cluster cluster, Random random) throws Exception {
+    void happen(Cluster cluster, Dice dice) throws Exception {
       cluster.awaitCopies();
-      Node victim = any(cluster.osds(), random);
+      Node victim = dice.any(cluster.osds());
       victim.kill();
       Scratch.delete(victim.data().resolve("objects/sets"));
       victim.launch();
@@ -129,14 +128,14 @@ enum Fault {
   },
   OLD("an OSD is killed, and comes back with its disk as it was some seconds before") {
     @Override
-    void happen(Cluster cluster, Random random) throws Exception {
+    void happen(Cluster cluster, Dice dice) throws Exception {
       cluster.awaitCopies();
-      Node victim = any(cluster.osds(), random);
+      Node victim = dice.any(cluster.osds());
       Path backup = victim.data().resolveSibling("backup");
       victim.pause(true);
       cluster.copy(victim.data(), backup);
       victim.pause(false);
-      pass(2 + random.nextInt(18));
+      pass(dice.away());
       victim.kill();
       Scratch.delete(victim.data());
       Files.move(backup, victim.data());
@@ -146,9 +145,9 @@ enum Fault {
   },
   DRAIN("an OSD is drained, and then takes content again") {
     @Override
-    void happen(Cluster cluster, Random random) throws Exception {
+    void happen(Cluster cluster, Dice dice) throws Exception {
       cluster.awaitCopies();
-      String address = any(cluster.osds(), random).address();
+      String address = dice.any(cluster.osds()).address();
       cluster.run("osd", "drain", address);
       cluster.run("osd", "undrain", address);
     }
@@ -156,7 +155,7 @@ enum Fault {
   /** Gateways, too: calls that are under way fail. */
   ALL("kill -9 of everything at once") {
     @Override
-    void happen(Cluster cluster, Random random) throws Exception {
+    void happen(Cluster cluster, Dice dice) throws Exception {
       for (Node node : cluster.all()) {
         node.kill();
       }
@@ -166,7 +165,7 @@ enum Fault {
   /** Of a busy cluster nobody may believe that a node which gets little time is dead. */
   LOAD("a minute of work and nothing else, after which all are members as before") {
     @Override
-    void happen(Cluster cluster, Random random) throws Exception {
+    void happen(Cluster cluster, Dice dice) throws Exception {
       long[] logged = positions(cluster);
       pass(60);
       if (hasLogged(cluster, logged, TAKEN_OUT)) {
@@ -176,8 +175,6 @@ enum Fault {
   };
 
   private static final Pattern TAKEN_OUT = Pattern.compile("event=taken-out");
-
-  private static final long LONGEST_AWAY = 20;
 
   /** Within which a node has to hear that it is out. */
   private static final long LEARNS_SECONDS = 60;
@@ -193,7 +190,7 @@ enum Fault {
   }
 
   /** Makes it happen; returns when all nodes run again. */
-  abstract void happen(Cluster cluster, Random random) throws Exception;
+  abstract void happen(Cluster cluster, Dice dice) throws Exception;
 
   String label() {
     return name().toLowerCase(Locale.ROOT);
@@ -208,37 +205,33 @@ enum Fault {
     return this == ALL;
   }
 
-  private static void killed(Node victim, Random random) throws Exception {
+  private static void killed(Node victim, Dice dice) throws Exception {
     victim.kill();
-    pass(random.nextInt(8));
+    pass(dice.dead());
     victim.launch();
     victim.awaitRunning();
   }
 
-  private static void stopped(Node victim, Cluster cluster, Random random) throws Exception {
+  private static void stopped(Node victim, Cluster cluster, Dice dice) throws Exception {
     long[] logged = positions(cluster);
     victim.pause(true);
-    pass(2 + random.nextInt(28));
+    pass(dice.away());
     victim.pause(false);
     comeBack(cluster, victim, logged);
   }
 
-  private static void disturbed(Node victim, Cluster cluster, Random random, Disturbance how)
+  private static void disturbed(Node victim, Cluster cluster, Dice dice, Disturbance how)
       throws Exception {
     long[] logged = positions(cluster);
     how.happen(victim.host());
-    pass(2 + random.nextLong(LONGEST_AWAY - 2));
+    pass(dice.away());
     victim.host().heal();
     comeBack(cluster, victim, logged);
   }
 
   /** Who serves has more to lose. */
-  private static Node masterOrAny(Cluster cluster, Random random) throws IOException {
-    return random.nextBoolean() ? cluster.master() : any(cluster.metadata(), random);
-  }
-
-  private static Node any(List<Node> nodes, Random random) {
-    return nodes.get(random.nextInt(nodes.size()));
+  private static Node masterOrAny(Cluster cluster, Dice dice) throws IOException {
+    return dice.random().nextBoolean() ? cluster.master() : dice.any(cluster.metadata());
   }
 
   private static long[] positions(Cluster cluster) throws IOException {

@@ -50,11 +50,23 @@ public final class FaultsBench implements Callable<Integer> {
   @Option(
       names = "--kinds",
       split = ",",
-      description = "of faults: ${COMPLETION-CANDIDATES} (default: all but LOAD)")
+      description =
+          "of faults, named as often as they are likely: ${COMPLETION-CANDIDATES} (default: all but LOAD)")
   private List<Fault> kinds = List.copyOf(EnumSet.complementOf(EnumSet.of(Fault.LOAD)));
 
   @Option(names = "--between", description = "seconds between faults (default: ${DEFAULT-VALUE})")
   private int between = 6;
+
+  @Option(
+      names = "--away",
+      description =
+          "seconds that a process is frozen or cut off at most (default: ${DEFAULT-VALUE})")
+  private int away = 30;
+
+  @Option(
+      names = "--compare-every",
+      description = "rounds after which what is there is compared (default: ${DEFAULT-VALUE})")
+  private int compareEvery = 5;
 
   @Option(
       names = "--think",
@@ -118,20 +130,24 @@ public final class FaultsBench implements Callable<Integer> {
     Duration thinks = Duration.ofMillis(TOOLS_THINK * think);
     applications.add(SqliteWork.start(cluster.mounts().getFirst().resolve("sqlite"), thinks));
     applications.add(GitWork.start(cluster.mounts().getLast().resolve("git"), thinks));
+    Dice dice = new Dice(random, away);
     for (int round = 1; round <= rounds && System.nanoTime() - end < 0; round++) {
       TimeUnit.SECONDS.sleep(between);
       applications.forEach(Application::longestSeconds);
-      Fault fault = kinds.get(random.nextInt(kinds.size()));
+      Fault fault = dice.any(kinds);
       applications.forEach(a -> a.expectEndOfMount(fault.endsMounts()));
-      fault.happen(cluster, random);
+      fault.happen(cluster, dice);
       for (Application a : applications) {
         a.awaitProgress(LONGEST_CALL);
         a.expectEndOfMount(false);
       }
       tell(round, fault, applications, outcomes);
-      verify(cluster, applications);
+      if (round % Math.max(1, compareEvery) == 0) {
+        verify(cluster, applications);
+      }
     }
     applications.forEach(Application::stop);
+    verify(cluster, applications);
     System.out.println("copies: " + cluster.compareCopies(VOLUME));
     return outcomes.failed() == 0;
   }

@@ -28,7 +28,8 @@ final class FaultsTest {
 
     String kinds = Boolean.getBoolean("troupe.test.long") ? "MASTER,DIR,DEAF,OSD" : "OSD";
 
-    int exit = Main.run("faults", "--rounds", "1", "--kinds", kinds, "--dir", dir.toString());
+    int exit =
+        Main.run("faults", "--rounds=1", "--open-files=20", "--kinds=" + kinds, "--dir=" + dir);
 
     assertThat(exit).isZero();
     assertThat(dir).isEmptyDirectory();
