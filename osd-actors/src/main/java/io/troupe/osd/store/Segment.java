@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One file of blocks. Blocks are handed out once, from the front; freed ones are punched out.
@@ -21,7 +22,7 @@ final class Segment implements AutoCloseable {
   /** All that the index refers to is in {@link #live}. */
   private volatile boolean counted;
 
-  private volatile boolean failed;
+  private volatile @Nullable IOException failure;
 
   /**
    * A segment.
@@ -59,7 +60,7 @@ final class Segment implements AutoCloseable {
 
   /** A sync of it failed: it takes nothing any more, and no later sync of it succeeds. */
   boolean hasFailed() {
-    return failed;
+    return failure != null;
   }
 
   void added(int blocks) {
@@ -114,7 +115,7 @@ final class Segment implements AutoCloseable {
     try {
       file.force();
     } catch (IOException e) {
-      failed = true;
+      failure = e;
       throw e;
     }
   }
@@ -124,7 +125,11 @@ final class Segment implements AutoCloseable {
   }
 
   private void refuseIfFailed() throws IOException {
-    if (failed) {
+    IOException first = failure;
+    if (first instanceof ServedElsewhereException) { // no fault of the disk: clients ask again
+      throw new ServedElsewhereException(name());
+    }
+    if (first != null) {
       throw new IOException(name() + " failed a sync before");
     }
   }

@@ -1,0 +1,50 @@
+package io.troupe.osd.store;
+
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.junit.jupiter.api.Test;
+
+final class SegmentTest {
+  /** Who comes second would else be told EIO, and the operator of a bad disk. */
+  @Test
+  void aMasterThatWasDeposedInASyncSaysSoToAll() {
+    Segment segment = new Segment(1, new OfDeposedMaster(), true);
+
+    assertThatThrownBy(segment::force).isInstanceOf(ServedElsewhereException.class);
+    assertThatThrownBy(segment::force).isInstanceOf(ServedElsewhereException.class);
+  }
+
+  private static final class OfDeposedMaster implements BlockFile {
+    @Override
+    public String name() {
+      return "segment";
+    }
+
+    @Override
+    public void force() throws IOException {
+      throw new ServedElsewhereException("set 1");
+    }
+
+    @Override
+    public void write(long offset, ByteBuffer from) {}
+
+    @Override
+    public void read(long offset, ByteBuffer into) {}
+
+    @Override
+    public void beginWriteOut(long offset, long length) {}
+
+    @Override
+    public void punch(long offset, long length) {}
+
+    @Override
+    public long sizeBytes() {
+      return 0;
+    }
+
+    @Override
+    public void close() {}
+  }
+}
