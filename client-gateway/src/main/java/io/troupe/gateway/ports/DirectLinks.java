@@ -87,7 +87,7 @@ final class DirectLinks implements AutoCloseable {
    *
    * @param what is served: a partition, or an OSD
    * @param keepers nodes of which one serves it
-   * @return empty where there is no connection to any of them; the answer fails with a {@link
+   * @return empty where no connection to any of them is answered; the answer fails with a {@link
    *     TimeoutException}, or when the connection ends
    */
   <R> Optional<CompletableFuture<R>> ask(
@@ -155,10 +155,10 @@ final class DirectLinks implements AutoCloseable {
 
   private Optional<RequestLink> to(NodeId node, ActorSystem<?> system) {
     RequestLink link = links.get(node);
-    if (link != null && !link.isOver()) {
-      return Optional.of(link);
-    }
     long now = System.nanoTime();
+    if (link != null && !link.isOver()) {
+      return link.isOverdue(now) ? Optional.empty() : Optional.of(link);
+    }
     Long pause = notBefore.get(node);
     if (pause == null || now - pause >= 0) {
       view.get()

@@ -8,6 +8,7 @@ import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
@@ -26,6 +27,8 @@ public final class RequestLink implements AutoCloseable {
   /** How long a node may leave pings without an answer. */
   private static final long SILENCE = TimeUnit.SECONDS.toNanos(3);
 
+  private static final long OVERDUE = TimeUnit.SECONDS.toNanos(1);
+
   private final Exchange exchange;
   private final byte[] greeting;
   private final CompletableFuture<Boolean> greeted = new CompletableFuture<>();
@@ -38,6 +41,9 @@ public final class RequestLink implements AutoCloseable {
   // Under the lock of this.
   private int pings;
   private long pingedAt;
+
+  /** Of the first request behind the last word of the node. */
+  private OptionalLong owesSince = OptionalLong.empty();
 
   private RequestLink(SocketChannel channel, NodeId node, int maxMessageBytes, Executor blocking)
       throws IOException {
@@ -110,6 +116,7 @@ public final class RequestLink implements AutoCloseable {
    */
   public CompletableFuture<byte[]> ask(byte[] request, Duration limit) {
     askedAt = System.nanoTime();
+    asked(askedAt);
     long number = numbers.incrementAndGet();
     CompletableFuture<byte[]> answer = new CompletableFuture<>();
     unanswered.put(number, answer);
@@ -120,8 +127,25 @@ public final class RequestLink implements AutoCloseable {
     return answer;
   }
 
+  private synchronized void asked(long now) {
+    if (owesSince.isEmpty()) {
+      owesSince = OptionalLong.of(now);
+    }
+  }
+
   private synchronized void heard() {
     pings = 0;
+    owesSince = OptionalLong.empty();
+  }
+
+  /**
+   * Whether the node has said nothing, not even to a ping, for a second after it was asked. It may
+   * be cut off or stand still, which takes longer to be sure of than others need to take over.
+   *
+   * @param now of {@link System#nanoTime}
+   */
+  public synchronized boolean isOverdue(long now) {
+    return owesSince.isPresent() && now - owesSince.getAsLong() > OVERDUE;
   }
 
   /**

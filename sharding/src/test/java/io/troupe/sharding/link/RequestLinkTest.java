@@ -12,6 +12,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
 import java.util.Random;
@@ -24,6 +25,7 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -86,6 +88,26 @@ class RequestLinkTest {
       for (int i = 0; i < 300; i++) {
         assertThat(answers.get(i).get(20, TimeUnit.SECONDS)).isEqualTo(bytes(i));
       }
+    }
+  }
+
+  @Test
+  void isOverdueFromASecondAfterARequestUntilTheNodeSaysAnything() throws Exception {
+    try (RequestLink link = connect(NODE)) {
+      long soon = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(900);
+      long late = soon + TimeUnit.MINUTES.toNanos(1);
+      assertThat(link.isOverdue(late)).isFalse();
+
+      var unused = link.ask(bytes(1), LIMIT);
+      assertThat(link.isOverdue(soon)).isFalse();
+      assertThat(link.isOverdue(late)).isTrue();
+
+      CompletableFuture<byte[]> second = link.ask(bytes(2), LIMIT);
+      Stream.of(next(), next())
+          .filter(a -> Arrays.equals(a.request(), bytes(2)))
+          .forEach(a -> a.answer().accept(a.request()));
+      assertThat(second).succeedsWithin(LIMIT);
+      assertThat(link.isOverdue(late)).isFalse();
     }
   }
 
