@@ -139,7 +139,11 @@ abstract class Application {
    * @throws WrongResult if none does in time
    */
   void awaitProgress(long seconds) throws InterruptedException {
-    int before = calls.get();
+    awaitProgress(calls.get(), seconds);
+  }
+
+  /** The same since it had so many. */
+  void awaitProgress(int before, long seconds) throws InterruptedException {
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds);
     while (calls.get() <= before + 1) { // one may have been under way
       if (System.nanoTime() > end) {

@@ -34,6 +34,9 @@ public final class FaultsBench implements Callable<Integer> {
   /** Each of their calls is many, and a process. */
   private static final long TOOLS_THINK = 20;
 
+  /** Each round waits for two of their calls. */
+  private static final long TOOLS_LONGEST_THINK = 700;
+
   @Option(
       names = "--rounds",
       description = "faults, one after the other (default: ${DEFAULT-VALUE})")
@@ -127,7 +130,7 @@ public final class FaultsBench implements Callable<Integer> {
             OpenFilesWork.start(root, files, random.nextLong(), Duration.ofMillis(think)));
       }
     }
-    Duration thinks = Duration.ofMillis(TOOLS_THINK * think);
+    Duration thinks = Duration.ofMillis(Math.min(TOOLS_THINK * think, TOOLS_LONGEST_THINK));
     applications.add(SqliteWork.start(cluster.mounts().getFirst().resolve("sqlite"), thinks));
     applications.add(GitWork.start(cluster.mounts().getLast().resolve("git"), thinks));
     Dice dice = new Dice(random, away);
@@ -137,10 +140,7 @@ public final class FaultsBench implements Callable<Integer> {
       Fault fault = dice.any(kinds);
       applications.forEach(a -> a.expectEndOfMount(fault.endsMounts()));
       fault.happen(cluster, dice);
-      for (Application a : applications) {
-        a.awaitProgress(LONGEST_CALL);
-        a.expectEndOfMount(false);
-      }
+      awaitProgress(applications);
       tell(round, fault, applications, outcomes);
       if (round % Math.max(1, compareEvery) == 0) {
         verify(cluster, applications);
@@ -150,6 +150,14 @@ public final class FaultsBench implements Callable<Integer> {
     verify(cluster, applications);
     System.out.println("copies: " + cluster.compareCopies(VOLUME));
     return outcomes.failed() == 0;
+  }
+
+  private static void awaitProgress(List<Application> applications) throws InterruptedException {
+    int[] before = applications.stream().mapToInt(Application::calls).toArray();
+    for (int i = 0; i < before.length; i++) {
+      applications.get(i).awaitProgress(before[i], LONGEST_CALL);
+      applications.get(i).expectEndOfMount(false);
+    }
   }
 
   private static void tell(
