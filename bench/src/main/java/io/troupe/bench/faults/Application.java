@@ -37,6 +37,7 @@ abstract class Application {
 
   private final Object figures = new Object();
   private long longest;
+  private Object slowest = "";
   private int failed;
   private final List<String> failures = new ArrayList<>();
 
@@ -187,7 +188,7 @@ abstract class Application {
       call.run();
       noted.run();
       calls.incrementAndGet();
-      succeeded();
+      succeeded(what);
     } catch (IOException e) {
       doubtful.run();
       if (mountMayGo) {
@@ -199,9 +200,17 @@ abstract class Application {
     }
   }
 
-  private void succeeded() {
+  /** Which call has ended the longest pause. */
+  String slowest() {
+    synchronized (figures) {
+      return root + " " + slowest;
+    }
+  }
+
+  private void succeeded(Object what) {
     synchronized (figures) {
       long now = System.nanoTime();
+      slowest = now - succeeded > longest ? what : slowest;
       longest = Math.max(longest, now - succeeded);
       succeeded = now;
     }

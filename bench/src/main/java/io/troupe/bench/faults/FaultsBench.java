@@ -29,13 +29,14 @@ import picocli.CommandLine.Option;
 public final class FaultsBench implements Callable<Integer> {
   private static final String VOLUME = "safe";
   private static final long LONGEST_CALL = 150;
+  private static final long LONG_PAUSE_SECONDS = 5;
   private static final int PER_MOUNT = 2;
 
   /** Each of their calls is many, and a process. */
   private static final long TOOLS_THINK = 20;
 
-  /** Each round waits for two of their calls. */
-  private static final long TOOLS_LONGEST_THINK = 700;
+  /** So that they have several calls in each fault. */
+  private static final long TOOLS_LONGEST_THINK = 2000;
 
   @Option(
       names = "--rounds",
@@ -140,7 +141,8 @@ public final class FaultsBench implements Callable<Integer> {
       Fault fault = dice.any(kinds);
       applications.forEach(a -> a.expectEndOfMount(fault.endsMounts()));
       fault.happen(cluster, dice);
-      awaitProgress(applications);
+      // Programs of others take seconds to show it; one that hangs is found by the comparison.
+      awaitProgress(applications.stream().filter(a -> a.isQuick() || fault.endsMounts()).toList());
       tell(round, fault, applications, outcomes);
       if (round % Math.max(1, compareEvery) == 0) {
         verify(cluster, applications);
@@ -165,9 +167,13 @@ public final class FaultsBench implements Callable<Integer> {
     double longest = 0;
     int failed = 0;
     int calls = 0;
+    List<String> slow = new ArrayList<>();
     for (Application a : applications) {
       double pause = a.longestSeconds();
       longest = a.isQuick() ? Math.max(longest, pause) : longest;
+      if (a.isQuick() && pause > LONG_PAUSE_SECONDS) {
+        slow.add("%.1f s: %s".formatted(pause, a.slowest()));
+      }
       failed += a.failed();
       calls += a.calls();
     }
@@ -175,6 +181,7 @@ public final class FaultsBench implements Callable<Integer> {
     System.out.printf(
         "%3d %-6s longest pause %5.1f s, %d calls failed, %d succeeded in all%n",
         round, fault.label(), longest, failed, calls);
+    slow.forEach(s -> System.out.println("    " + s));
     applications.forEach(a -> a.failures().forEach(f -> System.out.println("    " + f)));
   }
 
