@@ -6,18 +6,44 @@ import java.util.Map;
 import java.util.function.IntPredicate;
 
 /**
- * A set of locations, with a bit for each: 32 KiB for a GiB of segments, however scattered they
- * are. No range may reach from one segment into the next. Not thread-safe.
+ * A set of locations, however scattered they are: a segment's are kept as ranges while they are
+ * few, then with a bit for each. What finds no room is forgotten. No range may reach from one
+ * segment into the next. Not thread-safe.
  */
 final class BlockBits {
-  private final Map<Integer, BitSet> segments = new HashMap<>();
+  /** They take as much as the bits of a segment of 256 MiB. */
+  static final int MOST_RANGES = 100;
+
+  /** Segments with bits, and those with ranges: at most some 16 MiB of each. */
+  static final int MOST_SCATTERED = 2048;
+
+  private static final int MOST_RANGES_IN_ALL = MOST_RANGES * MOST_SCATTERED;
+
+  private final Map<Integer, Ranges> few = new HashMap<>();
+  private final Map<Integer, BitSet> scattered = new HashMap<>();
+  private int ranges;
 
   void addAll(Ranges locations) {
-    locations.forEach(
-        (from, below) ->
-            segments
-                .computeIfAbsent(Ranges.segment(from), s -> new BitSet())
-                .set(block(from), block(below)));
+    locations.forEach(this::add);
+  }
+
+  private void add(long from, long below) {
+    int segment = Ranges.segment(from);
+    BitSet bits = scattered.get(segment);
+    if (bits != null) {
+      bits.set(block(from), block(below));
+    } else if (ranges < MOST_RANGES_IN_ALL) {
+      Ranges own = few.computeIfAbsent(segment, s -> new Ranges());
+      ranges -= own.size();
+      own.add(from, below);
+      ranges += own.size();
+      if (own.size() > MOST_RANGES && scattered.size() < MOST_SCATTERED) {
+        few.remove(segment);
+        ranges -= own.size();
+        scattered.put(segment, new BitSet());
+        addAll(own);
+      }
+    }
   }
 
   /** Those of some locations that are not among these. */
@@ -25,21 +51,26 @@ final class BlockBits {
     Ranges absent = new Ranges();
     locations.forEach(
         (from, below) -> {
-          absent.add(from, below);
-          BitSet all = segments.get(Ranges.segment(from));
+          Ranges part = new Ranges();
+          part.add(from, below);
+          part.removeAll(few.getOrDefault(Ranges.segment(from), new Ranges()));
+          BitSet all = scattered.get(Ranges.segment(from));
           BitSet bits = all == null ? new BitSet() : all.get(block(from), block(below));
           for (int first = bits.nextSetBit(0); first >= 0; ) {
             int end = bits.nextClearBit(first);
-            absent.remove(from + first, from + end);
+            part.remove(from + first, from + end);
             first = bits.nextSetBit(end);
           }
+          absent.addAll(part);
         });
     return absent;
   }
 
   /** Drops those in other segments. */
   void retain(IntPredicate inUse) {
-    segments.keySet().removeIf(s -> !inUse.test(s));
+    scattered.keySet().removeIf(s -> !inUse.test(s));
+    few.keySet().removeIf(s -> !inUse.test(s));
+    ranges = few.values().stream().mapToInt(Ranges::size).sum();
   }
 
   private static int block(long location) {
