@@ -85,6 +85,10 @@ abstract class Application {
     ends = true;
   }
 
+  final boolean hasStopped() {
+    return ends;
+  }
+
   /** By which of the mounts it is to be compared. */
   List<Path> comparedThrough(List<Path> mounts) {
     return mounts;

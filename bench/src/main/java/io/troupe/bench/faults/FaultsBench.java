@@ -137,14 +137,17 @@ public final class FaultsBench implements Callable<Integer> {
     Dice dice = new Dice(random, away);
     for (int round = 1; round <= rounds && System.nanoTime() - end < 0; round++) {
       TimeUnit.SECONDS.sleep(between);
-      applications.forEach(Application::longestSeconds);
       Fault fault = dice.any(kinds);
+      if (fault.endsMounts()) { // afterwards nobody knows who has lost what was not synced
+        verify(cluster, applications);
+      }
+      applications.forEach(Application::longestSeconds);
       applications.forEach(a -> a.expectEndOfMount(fault.endsMounts()));
       fault.happen(cluster, dice);
       // Programs of others take seconds to show it; one that hangs is found by the comparison.
       awaitProgress(applications.stream().filter(a -> a.isQuick() || fault.endsMounts()).toList());
       tell(round, fault, applications, outcomes);
-      if (round % Math.max(1, compareEvery) == 0) {
+      if (round % Math.max(1, compareEvery) == 0 && round < rounds) {
         verify(cluster, applications);
       }
     }

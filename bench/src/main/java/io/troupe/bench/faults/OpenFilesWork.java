@@ -31,8 +31,11 @@ final class OpenFilesWork extends Application {
     final int partBytes;
     FileChannel channel;
 
-    /** Since the last comparison, each in the part that has its index. */
+    /** The last one of each part. */
     final List<Write> writes = new ArrayList<>();
+
+    /** Those before were written since the last comparison. */
+    int nextPart;
 
     Open(String name, int partBytes, FileChannel channel) {
       this.name = name;
@@ -99,8 +102,11 @@ final class OpenFilesWork extends Application {
     Open file = files.get(random.nextInt(files.size()));
     boolean syncs = random.nextInt(WRITES_A_SYNC) == 0;
     Write write = new Write(next++);
-    long offset = (long) file.writes.size() * file.partBytes;
-    file.writes.add(write);
+    long offset = (long) file.nextPart * file.partBytes;
+    if (file.nextPart == file.writes.size()) {
+      file.writes.add(write);
+    }
+    file.writes.set(file.nextPart++, write);
     attempt(
         file.name,
         () -> {
@@ -128,9 +134,9 @@ final class OpenFilesWork extends Application {
   @Override
   void compare(Path through) throws IOException {
     for (Open file : files) {
-      if (!file.writes.isEmpty()) {
+      if (file.nextPart > 0 || hasStopped()) {
         compare(through.resolve(file.name), file);
-        file.writes.clear();
+        file.nextPart = 0;
       }
     }
   }
