@@ -88,6 +88,7 @@ public final class Entities {
   private volatile Optional<ActorRef<LeaseNodeCommand>> leaseNode = Optional.empty();
   private final Optional<NodeRoutes<ShardingEnvelope<VolumeCommand>>> volumes;
   private final Optional<NodeRoutes<ShardingEnvelope<FileCommand>>> files;
+  private final Optional<NodeRoutes<ShardingEnvelope<ReplicaCommand>>> replicas;
   private final Optional<NodeRoutes<ShardingEnvelope<DirectoryCommand>>> directories;
 
   private Entities(ActorSystem<?> system, Optional<Presence> presence) {
@@ -96,6 +97,7 @@ public final class Entities {
     this.presence = presence;
     this.volumes = presence.map(p -> routes(EntityTypes.VOLUME));
     this.files = presence.map(p -> routes(EntityTypes.FILE));
+    this.replicas = presence.map(p -> routes(EntityTypes.REPLICA));
     this.directories = presence.map(p -> routes(EntityTypes.DIRECTORY));
   }
 
@@ -274,9 +276,16 @@ public final class Entities {
 
   /** Tells a Replica; lost where nobody is known to have it. */
   public void tell(OsdId osd, FileId file, ReplicaCommand command) {
-    nodeOrMember(osd)
-        .filter(this::isPresent)
-        .ifPresent(node -> send(EntityTypes.REPLICA, EntityIds.replica(osd, node, file), command));
+    nodeOrMember(osd).ifPresent(node -> tell(node, osd, file, command));
+  }
+
+  private void tell(NodeId node, OsdId osd, FileId file, ReplicaCommand command) {
+    String id = EntityIds.replica(osd, node, file);
+    if (replicas.isEmpty() || node.equals(registry.self())) {
+      send(EntityTypes.REPLICA, id, command);
+    } else {
+      replicaAt(node).ifPresent(r -> r.tell(new ShardingEnvelope<>(id, command)));
+    }
   }
 
   /** Tells this node's own Replica, which refuses unless the node has the content. */
@@ -383,14 +392,10 @@ public final class Entities {
   public <R> CompletionStage<R> ask(
       OsdId osd, FileId file, Function<ActorRef<R>, ReplicaCommand> command, Duration limit) {
     return nodeOrMember(osd)
-        .filter(this::isPresent)
-        .<CompletionStage<R>>map(
+        .<CompletionStage<R>>flatMap(
             node ->
-                request(
-                    region(EntityTypes.REPLICA),
-                    EntityIds.replica(osd, node, file),
-                    command,
-                    limit))
+                replicaAt(node)
+                    .map(r -> request(r, EntityIds.replica(osd, node, file), command, limit)))
         .orElseGet(() -> away("OSD " + osd));
   }
 
@@ -492,6 +497,10 @@ public final class Entities {
 
   private Optional<ActorRef<ShardingEnvelope<FileCommand>>> fileAt(NodeId node) {
     return at(node, EntityTypes.FILE, files);
+  }
+
+  private Optional<ActorRef<ShardingEnvelope<ReplicaCommand>>> replicaAt(NodeId node) {
+    return at(node, EntityTypes.REPLICA, replicas);
   }
 
   /**

@@ -12,6 +12,7 @@ import io.troupe.actors.errors.Result;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Set;
@@ -78,6 +79,29 @@ final class ClusterOfNodesTest {
     eventually("one cluster", () -> again.sees(2) && again.registry().isOnline(survivor.id));
     assertThat(survivor.hasEnded()).isFalse();
     assertThat(survivor.refreshed().version()).isGreaterThan(before);
+  }
+
+  /** The oldest OSD places the shards of all, and stays a member while it is cut off. */
+  @Test
+  void anOsdIsReachedWithoutTheOneThatPlacesShards() throws Exception {
+    // Nobody has role dir, and so nobody is taken out.
+    TestNode head = node(1, Set.of(Role.GATEWAY));
+    TestNode oldest = node(2, Set.of(Role.OSD), head.address());
+    eventually("the head has heard of all shards so far", () -> isServedByRegion(head, 2));
+    TestNode other = node(3, Set.of(Role.OSD), head.address());
+    eventually("its own Replica is served", () -> other.hasAnswerOf(3));
+
+    oldest.crash();
+
+    eventually("the other one answers", () -> head.hasAnswerOf(3));
+  }
+
+  private static boolean isServedByRegion(TestNode asker, int owner) {
+    return asker
+        .whoServesUnchecked(owner, Duration.ofMillis(500))
+        .handle((number, failure) -> failure == null)
+        .toCompletableFuture()
+        .join();
   }
 
   @Test
