@@ -43,7 +43,6 @@ import io.troupe.sharding.Hosting;
 import io.troupe.sharding.Registry;
 import io.troupe.sharding.directory.DirectoryStore;
 import io.troupe.sharding.group.Groups;
-import io.troupe.sharding.joining.Waiting;
 import io.troupe.sharding.link.RequestServer;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -118,13 +117,7 @@ public final class NodeRuntime implements AutoCloseable {
     this.osd = osd;
     this.requests = requests;
     this.client = client;
-    system
-        .getWhenTerminated()
-        .thenRun(
-            () ->
-                ended.complete(
-                    Optional.of(
-                        "this node was taken out of the cluster and has ended; start it again")));
+    system.getWhenTerminated().thenRun(() -> ended.complete(Optional.of(Startup.TAKEN_OUT)));
   }
 
   /**
@@ -242,7 +235,7 @@ public final class NodeRuntime implements AutoCloseable {
     boolean keepsDirectory = directory.isReplicated() && options.roles().contains(Role.DIR);
     if (keepsDirectory) {
       // Without a limit: a cluster that begins waits for people to start the other nodes.
-      awaitEnd(directory.takePart(all, groups));
+      Startup.await(system, directory.takePart(all, groups));
     }
     mrc.ifPresent(m -> m.started(all, groups));
     osd.ifPresent(
@@ -272,7 +265,7 @@ public final class NodeRuntime implements AutoCloseable {
     }
     // After an outage of all, too, it waits for people to start a majority.
     boolean wasMember = !peers.read().isEmpty();
-    awaitRegistered(
+    Startup.awaitRegistered(
         system, data.node(), osd.isPresent(), keepsDirectory || wasMember ? FOREVER : READY_LIMIT);
     peers.follow(Cluster.get(system.classicSystem()));
     LOG.info(
@@ -357,44 +350,6 @@ public final class NodeRuntime implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException("cannot tell the free space of " + data.root(), e);
     }
-  }
-
-  private static void awaitEnd(CompletionStage<?> stage) throws InterruptedException {
-    try {
-      stage.toCompletableFuture().get();
-    } catch (ExecutionException e) {
-      throw e.getCause() instanceof RuntimeException r ? r : new IllegalStateException(e);
-    }
-  }
-
-  private static void awaitRegistered(
-      ActorSystem<?> system, NodeId node, boolean withStream, Duration limit)
-      throws InterruptedException {
-    Registry registry = Registry.get(system);
-    Waiting waiting = Waiting.get(system);
-    waiting.becomes("the directory, of which most nodes that keep it have to run");
-    long end = System.nanoTime() + limit.toNanos();
-    while (System.nanoTime() < end) {
-      boolean known =
-          registry
-              .view()
-              .service(node)
-              .filter(s -> s.online() && (!withStream || s.record().stream().isPresent()))
-              .isPresent();
-      if (known) {
-        waiting.becomes("");
-        return;
-      }
-      try {
-        registry.refresh().toCompletableFuture().get(200, TimeUnit.MILLISECONDS);
-      } catch (TimeoutException | ExecutionException e) {
-        // Asked again until the limit.
-      }
-    }
-    throw new IllegalStateException(
-        "the DIR did not answer within "
-            + limit.toSeconds()
-            + " s; is a node with role dir running in this cluster?");
   }
 
   /** Figures for monitoring, where {@code troupe.node.metrics} says so. */

@@ -1,0 +1,71 @@
+package io.troupe.node.runtime;
+
+import io.troupe.actors.id.NodeId;
+import io.troupe.sharding.Registry;
+import io.troupe.sharding.joining.Waiting;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/**
+ * What a node waits for while it starts, perhaps for days. It is a member by then, and may be taken
+ * out of the cluster: then it has to end, so that it is started anew.
+ */
+final class Startup {
+  static final String TAKEN_OUT =
+      "this node was taken out of the cluster and has ended; start it again";
+
+  private Startup() {}
+
+  private static void requireMember(ActorSystem<?> system) {
+    if (system.getWhenTerminated().toCompletableFuture().isDone()) {
+      throw new IllegalStateException(TAKEN_OUT);
+    }
+  }
+
+  static void await(ActorSystem<?> system, CompletionStage<?> stage) throws InterruptedException {
+    try {
+      CompletableFuture.anyOf(
+              stage.toCompletableFuture(), system.getWhenTerminated().toCompletableFuture())
+          .get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof RuntimeException r ? r : new IllegalStateException(e);
+    }
+    requireMember(system);
+  }
+
+  static void awaitRegistered(
+      ActorSystem<?> system, NodeId node, boolean withStream, Duration limit)
+      throws InterruptedException {
+    Registry registry = Registry.get(system);
+    Waiting waiting = Waiting.get(system);
+    waiting.becomes("the directory, of which most nodes that keep it have to run");
+    long end = System.nanoTime() + limit.toNanos();
+    while (System.nanoTime() < end) {
+      requireMember(system);
+      boolean known =
+          registry
+              .view()
+              .service(node)
+              .filter(s -> s.online() && (!withStream || s.record().stream().isPresent()))
+              .isPresent();
+      if (known) {
+        waiting.becomes("");
+        return;
+      }
+      try {
+        registry.refresh().toCompletableFuture().get(200, TimeUnit.MILLISECONDS);
+      } catch (TimeoutException | ExecutionException e) {
+        // Asked again until the limit.
+      }
+    }
+    throw new IllegalStateException(
+        "the DIR did not answer within "
+            + limit.toSeconds()
+            + " s; is a node with role dir running in this cluster?");
+  }
+}
