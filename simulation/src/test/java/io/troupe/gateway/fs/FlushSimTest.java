@@ -97,9 +97,9 @@ final class FlushSimTest {
   @ParameterizedTest
   @CsvSource({
     "COMPARE_INCARNATIONS, 4",
-    "SYNC_AGAIN, 1970",
-    "TELL_WRITES_OF_A_LOSS, 141",
-    "COUNT_WRITES_OF_THEIR_EPOCH, 671",
+    "SYNC_AGAIN, 3234",
+    "TELL_WRITES_OF_A_LOSS, 187",
+    "COUNT_WRITES_OF_THEIR_EPOCH, 1601",
     "WAIT_FOR_TRUNCATE, 564",
     "REPORT_AGAIN, 633",
     "FLUSH_IN_TURN, 49",
