@@ -44,6 +44,12 @@ public final class ReplicaEntity {
   /** Tells the entity to sync what it holds and stop. */
   public record Stop() implements ReplicaCommand.Local {}
 
+  /**
+   * The same by way of its shard, which keeps what comes meanwhile for the next one. Who is told to
+   * stop by anybody else takes that along unanswered.
+   */
+  public record Leave() implements ReplicaCommand.Local {}
+
   /** Has the entity go on with what an earlier one left, by no more than being there. */
   public record Wake() implements ReplicaCommand.Local {}
 
@@ -257,6 +263,7 @@ public final class ReplicaEntity {
       case Due d -> core.due();
       case GoOn g -> core.goOn();
       case Wake w -> {}
+      case Leave l -> end.accept(context.getSelf());
       case Stop s -> {
         stopping = true;
         core.stop();

@@ -330,7 +330,7 @@ final class ServedSet {
       if (!tenure.serves()) {
         tenure.end();
       }
-      store.stopOpening().forEach(f -> entities.accept(f, new ReplicaEntity.Stop()));
+      store.stopOpening().forEach(f -> entities.accept(f, new ReplicaEntity.Leave()));
       boolean unbroken = store.close(CLOSE_LIMIT, tenure::end);
       LOG.info("set={} event=closed unbroken={}", set, unbroken);
       if (next.isPresent() && !keeper.isAlive()) {

@@ -73,6 +73,26 @@ final class ReplicaEntityTest {
             self -> self.tell(new ReplicaEntity.Stop())));
   }
 
+  @Test
+  void answersUntilItsShardLetsItGo() {
+    TestProbe<ActorRef<ReplicaCommand>> shard = kit.createTestProbe();
+    FileId other = new FileId(FILE.volume(), 43);
+    ActorRef<ReplicaCommand> leaving =
+        kit.spawn(
+            ReplicaEntity.create(
+                () -> store.open(other),
+                SETTINGS,
+                Runnable::run,
+                ReplicaEntity.Service.ALWAYS,
+                shard.ref()::tell));
+
+    leaving.tell(new ReplicaEntity.Leave());
+    leaving.tell(new ReplicaCommand.Delete(done.ref()));
+
+    shard.expectMessage(Duration.ofSeconds(60), leaving);
+    done.expectMessage(Duration.ofSeconds(60), Result.ok(Done.DONE));
+  }
+
   /** An answer: bytes, or an errno. */
   private static final class Answered implements Responder {
     @Override
