@@ -154,7 +154,8 @@ public final class FaultsBench implements Callable<Integer> {
     applications.forEach(Application::stop);
     verify(cluster, applications);
     System.out.println("copies: " + cluster.compareCopies(VOLUME));
-    return outcomes.failed() == 0;
+    applications.forEach(a -> a.failures().forEach(f -> System.out.println("in the end: " + f)));
+    return outcomes.failed() + applications.stream().mapToInt(Application::failed).sum() == 0;
   }
 
   private static void awaitProgress(List<Application> applications) throws InterruptedException {
