@@ -44,7 +44,7 @@ public final class CopiesBench implements Callable<Integer> {
   private int mib = 4096;
 
   @Option(names = "--files", description = "for the memory (default: ${DEFAULT-VALUE})")
-  private int files = 160_000;
+  private int files = 80_000;
 
   @Override
   public Integer call() throws Exception {
