@@ -140,7 +140,7 @@ public final class MrcRole {
   private Behavior<VolumeCommand> serving(PartitionId partition, Optional<GroupTenure> group) {
     return VolumeEntity.create(
         partition,
-        settings(partition),
+        settings,
         entities(),
         store,
         new ByFreeSpace(),
@@ -148,15 +148,6 @@ public final class MrcRole {
         group,
         () -> !joined.hasLog(partition),
         clock);
-  }
-
-  private VolumeSettings settings(PartitionId partition) {
-    return registry
-        .view()
-        .volume(partition.volume())
-        .flatMap(v -> v.policy().durability())
-        .map(settings::with)
-        .orElse(settings);
   }
 
   private DirectoryPlacement directories(PartitionId partition) {

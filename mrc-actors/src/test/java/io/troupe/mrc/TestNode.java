@@ -7,6 +7,7 @@ import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.lsm.Store;
@@ -114,6 +115,14 @@ public final class TestNode implements AutoCloseable {
         new ServiceRecord(
             osd.node(), List.of(Role.OSD), "127.0.0.1:1", Optional.empty(), 1L << 40, 1L << 40);
     show(List.of(new ServiceStatus(before.givenUp(), false, 0)));
+  }
+
+  /** The registry shows the same OSDs, and that volume. */
+  public void show(VolumeRecord volume) {
+    Registry registry = Registry.get(kit.system());
+    registry.publish(
+        new DirectoryView(
+            new ViewVersion(1, ++views), registry.view().services(), List.of(volume)));
   }
 
   private void show(List<ServiceStatus> services) {

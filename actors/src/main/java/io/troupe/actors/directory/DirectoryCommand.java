@@ -4,6 +4,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.serialization.Added;
+import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumePolicy;
 import java.time.Instant;
 import java.util.List;
@@ -65,6 +66,15 @@ public sealed interface DirectoryCommand {
    * too many wait for that already.
    */
   record RemoveVolume(String name, ActorRef<Result<Done>> replyTo) implements DirectoryCommand {}
+
+  /**
+   * Changes when a volume's metadata are on the disk. Answered when that is noted; nodes and
+   * clients go by it when they have heard of it. ENOENT where there is no such volume, EAGAIN while
+   * a node runs an earlier version.
+   */
+  record ChangeDurability(
+      String volume, MetadataDurability durability, ActorRef<Result<Done>> replyTo)
+      implements DirectoryCommand {}
 
   /**
    * Gives up what lies on a node that is lost for good: nobody waits any more for its part of

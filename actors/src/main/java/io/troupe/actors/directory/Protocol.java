@@ -44,7 +44,10 @@ public final class Protocol {
   /** In which MRCs look for the name of an inode. */
   public static final int NAMES = 11;
 
-  public static final int NEWEST = NAMES;
+  /** In which the durability of a volume is changed. */
+  public static final int DURABILITY = 12;
+
+  public static final int NEWEST = DURABILITY;
 
   private Protocol() {}
 }

@@ -52,6 +52,10 @@ public record VolumeRecord(
     return new VolumeRecord(id, name, policy, next, state);
   }
 
+  public VolumeRecord with(VolumePolicy other) {
+    return new VolumeRecord(id, name, other, partitions, state);
+  }
+
   public VolumeRecord in(State next) {
     return new VolumeRecord(id, name, policy, partitions, next);
   }

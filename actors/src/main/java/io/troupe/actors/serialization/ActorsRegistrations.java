@@ -237,7 +237,8 @@ public final class ActorsRegistrations implements KryoRegistrations {
         SessionEvent.FileGone.class,
         OsdSet.class,
         DirectoryCommand.DrainOsd.class,
-        DirectoryCommand.MakeSets.class);
+        DirectoryCommand.MakeSets.class,
+        DirectoryCommand.ChangeDurability.class);
     r.addAll(
         330,
         VolumeCommand.Follow.class,

@@ -3,6 +3,7 @@ package io.troupe.actors.volume;
 import io.troupe.actors.serialization.Added;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Optional;
 
 /**
  * One time that a client asks for a change.
@@ -13,9 +14,20 @@ import java.time.temporal.ChronoUnit;
  *     for it; 0 where it does not say
  * @param untilMicros after which nobody waits for it, so that it must not be carried out any more:
  *     microseconds since 1970, by the clock of the MRC; 0 where it does not say
+ * @param durability of the volume, as far as the client has heard: with {@link
+ *     MetadataDurability#ALWAYS} it asks for no sync later; empty where it does not say
  */
 public record Attempt(
-    OperationId operation, boolean again, @Added long incarnation, @Added long untilMicros) {
+    OperationId operation,
+    boolean again,
+    @Added long incarnation,
+    @Added long untilMicros,
+    @Added Optional<MetadataDurability> durability) {
+  /** Of a client that takes the durability for what it was when it began. */
+  public Attempt(OperationId operation, boolean again, long incarnation, long untilMicros) {
+    this(operation, again, incarnation, untilMicros, Optional.empty());
+  }
+
   /** Of a client that says no more. */
   public Attempt(OperationId operation, boolean again) {
     this(operation, again, 0, 0);
@@ -33,6 +45,6 @@ public record Attempt(
 
   /** What there is to know when both have come: the client has asked more than once. */
   public Attempt joinedBy(Attempt other) {
-    return new Attempt(operation, true, other.incarnation, other.untilMicros);
+    return new Attempt(operation, true, other.incarnation, other.untilMicros, other.durability);
   }
 }

@@ -6,6 +6,7 @@ import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.KeepersStatus;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -299,6 +300,27 @@ public final class TroupeClient implements AutoCloseable {
     return unwrap(s);
   }
 
+  /**
+   * Changes when a volume's metadata, and the content of its closed files, are on the disk. Done
+   * when that is noted; mounts and clients go by it within some seconds. ENOENT where there is no
+   * such volume, EAGAIN while a node runs an earlier version.
+   */
+  public CompletionStage<Done> changeDurability(String volume, MetadataDurability durability) {
+    CompletionStage<Result<Done>> changed =
+        cluster
+            .refresh()
+            .thenCompose(
+                view ->
+                    view.protocol() < Protocol.DURABILITY // nobody would answer
+                        ? CompletableFuture.completedFuture(
+                            Result.failed(
+                                Errno.EAGAIN,
+                                "some of the registered nodes run an earlier version of Troupe"))
+                        : cluster.askDirectory(
+                            r -> new DirectoryCommand.ChangeDurability(volume, durability, r)));
+    return unwrap(changed);
+  }
+
   /** Removes a volume with everything in it; ENOENT where there is none. */
   public CompletionStage<Done> removeVolume(String name) {
     CompletionStage<Result<Done>> s =
@@ -446,14 +468,7 @@ public final class TroupeClient implements AutoCloseable {
     Mrc asked = consistency == Consistency.RELAXED ? relaxedMrc : mrc;
     VolumeFileSystem fs =
         new VolumeFileSystem(
-            v.id(),
-            cluster,
-            v.policy().durability().map(asked::with).orElse(asked),
-            io,
-            retry,
-            session,
-            Clock.systemUTC(),
-            unsynced);
+            v.id(), cluster, asked.of(v.id()), io, retry, session, Clock.systemUTC(), unsynced);
     made.complete(fs);
     open.put(fs, session);
     return fs;

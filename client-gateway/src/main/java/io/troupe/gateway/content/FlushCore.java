@@ -7,6 +7,8 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.Synced;
+import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.gateway.ports.KnownDurability;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -63,7 +65,7 @@ final class FlushCore {
   private final FileId file;
   private final KnownContent content;
   private final Leftovers leftovers;
-  private final boolean syncsLater;
+  private final KnownDurability durability;
   private final Rules rules;
 
   /** The first one is under way. */
@@ -86,14 +88,18 @@ final class FlushCore {
    * Makes one.
    *
    * @param leftovers of closes of this client
-   * @param syncsLater closes do not wait for disks
+   * @param durability says whether closes wait for disks
    */
   FlushCore(
-      FileId file, KnownContent content, Leftovers leftovers, boolean syncsLater, Rules rules) {
+      FileId file,
+      KnownContent content,
+      Leftovers leftovers,
+      KnownDurability durability,
+      Rules rules) {
     this.file = file;
     this.content = content;
     this.leftovers = leftovers;
-    this.syncsLater = syncsLater;
+    this.durability = durability;
     this.rules = rules;
   }
 
@@ -161,9 +167,8 @@ final class FlushCore {
   private void ask(Flushing how, List<FlushStep> steps) {
     boolean forOthers = asksForOthers(how);
     if (how.syncsBytes()) {
-      content
-          .takeUnsynced()
-          .forEach((osd, mine) -> ask(osd, Optional.of(mine), syncsLater && !forOthers, steps));
+      boolean soon = how != Flushing.FSYNC && durability.now() == MetadataDurability.INTERVAL;
+      content.takeUnsynced().forEach((osd, mine) -> ask(osd, Optional.of(mine), soon, steps));
     }
     if (forOthers) {
       askOthers(steps);
@@ -182,7 +187,7 @@ final class FlushCore {
    * left that to its OSDs: all of them are asked. How far it reaches the MRC may know better.
    */
   private boolean asksForOthers(Flushing how) {
-    return how == Flushing.FSYNC && syncsLater;
+    return how == Flushing.FSYNC && durability.mayLag();
   }
 
   private void askOthers(List<FlushStep> steps) {

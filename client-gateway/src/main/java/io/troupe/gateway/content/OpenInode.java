@@ -2,6 +2,7 @@ package io.troupe.gateway.content;
 
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.FileDescription;
+import io.troupe.gateway.ports.KnownDurability;
 import java.time.Instant;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -22,10 +23,15 @@ public final class OpenInode {
   /** When the last handle went. */
   private @Nullable Instant releasedAt;
 
-  OpenInode(FileId file, FileDescription d, Leftovers leftovers, boolean syncsLater, Rules rules) {
+  OpenInode(
+      FileId file,
+      FileDescription d,
+      Leftovers leftovers,
+      KnownDurability durability,
+      Rules rules) {
     this.file = file;
     this.content = new KnownContent(d, rules);
-    this.flushes = new FlushCore(file, content, leftovers, syncsLater, rules);
+    this.flushes = new FlushCore(file, content, leftovers, durability, rules);
   }
 
   public FileId file() {

@@ -6,6 +6,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.MetadataDurability;
@@ -38,7 +39,7 @@ public final class Mrc {
 
   private final ClusterPort cluster;
   private final Retry retry;
-  private final MetadataDurability durability;
+  private final KnownDurability durability;
   private final ChangeIds changes;
   private final ServingVolumes serving;
   private final Optional<RelaxedReads> relaxed;
@@ -46,7 +47,7 @@ public final class Mrc {
   private Mrc(
       ClusterPort cluster,
       Retry retry,
-      MetadataDurability durability,
+      KnownDurability durability,
       ChangeIds changes,
       ServingVolumes serving,
       Optional<RelaxedReads> relaxed) {
@@ -68,7 +69,7 @@ public final class Mrc {
     this(
         cluster,
         retry,
-        durability,
+        KnownDurability.of(() -> durability),
         new ChangeIds(UUID.randomUUID()),
         new ServingVolumes(cluster, retry.timer()),
         Optional.empty());
@@ -84,7 +85,7 @@ public final class Mrc {
     return new Mrc(
         cluster,
         retry,
-        durability,
+        KnownDurability.of(() -> durability),
         new ChangeIds(UUID.randomUUID()),
         new ServingVolumes(cluster, retry.timer()),
         Optional.of(
@@ -92,8 +93,24 @@ public final class Mrc {
                 cluster, retry, staleness, ThreadLocalRandom.current().nextInt(1 << 16))));
   }
 
-  /** The same client with a volume that has its own durability. */
+  /** The same client with a volume whose durability stays as it is. */
   public Mrc with(MetadataDurability ofVolume) {
+    return with(KnownDurability.of(() -> ofVolume));
+  }
+
+  /** The same client with that volume, whose durability is what the directory says. */
+  public Mrc of(VolumeId volume) {
+    return with(
+        KnownDurability.of(
+            () ->
+                cluster
+                    .view()
+                    .volume(volume)
+                    .flatMap(v -> v.policy().durability())
+                    .orElseGet(durability::now)));
+  }
+
+  private Mrc with(KnownDurability ofVolume) {
     return new Mrc(cluster, retry, ofVolume, changes, serving, relaxed);
   }
 
@@ -115,17 +132,20 @@ public final class Mrc {
     return relaxed.isPresent();
   }
 
-  /** Whether it suffices that the disk has soon what nobody asked to be synced. */
+  public KnownDurability durability() {
+    return durability;
+  }
+
+  /** Whether something that nobody asked to be synced may not be on the disk yet. */
   public boolean syncsLater() {
-    return durability == MetadataDurability.INTERVAL;
+    return durability.mayLag();
   }
 
   /** All that a partition has acknowledged is on the disk then. */
   public CompletionStage<Result<Done>> sync(PartitionId partition) {
-    return switch (durability) {
-      case ALWAYS -> CompletableFuture.completedFuture(Result.ok(Done.DONE));
-      case INTERVAL -> ask(partition, VolumeCommand.Sync::new);
-    };
+    return syncsLater()
+        ? ask(partition, VolumeCommand.Sync::new)
+        : CompletableFuture.completedFuture(Result.ok(Done.DONE));
   }
 
   /** For what does no harm when it is carried out twice. */
@@ -220,7 +240,14 @@ public final class Mrc {
     AtomicBoolean asked = new AtomicBoolean();
     long until = retry.timer().nanos() + beginsWithin().toNanos();
     Function<ServingVolumes.Serving, CompletionStage<Result<T>>> attempt =
-        s -> ask.apply(new Attempt(id, asked.getAndSet(true), s.incarnation(), s.micros(until)));
+        s ->
+            ask.apply(
+                new Attempt(
+                    id,
+                    asked.getAndSet(true),
+                    s.incarnation(),
+                    s.micros(until),
+                    Optional.of(durability.now())));
     return retry
         .whileUnanswered(
             () -> {

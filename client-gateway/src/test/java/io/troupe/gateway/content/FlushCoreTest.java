@@ -15,6 +15,8 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.Synced;
 import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.gateway.ports.KnownDurability;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -36,12 +38,15 @@ final class FlushCoreTest {
                       1, List.of(new ReplicaLocation(new StripingPolicy(4096, 1), List.of(OSD))))),
               Optional.empty()),
           Rules.ALL);
+  private MetadataDurability durability = MetadataDurability.ALWAYS;
   private FlushCore core = core(false);
   private final List<String> answers = new ArrayList<>();
 
   private FlushCore core(boolean syncsLater) {
     FileId file = new FileId(new VolumeId(new UUID(0, 1)), 9);
-    return new FlushCore(file, content, new Leftovers(), syncsLater, Rules.ALL);
+    durability = syncsLater ? MetadataDurability.INTERVAL : MetadataDurability.ALWAYS;
+    return new FlushCore(
+        file, content, new Leftovers(), KnownDurability.of(() -> durability), Rules.ALL);
   }
 
   private List<FlushStep> flush(String who, Flushing how) {
@@ -76,6 +81,21 @@ final class FlushCoreTest {
     carryOut(core.synced(OSD, Result.ok(new Synced(5, 1))));
     assertThat(answers).containsExactly("first failed", "second", "third");
     assertThat(core.isIdle()).isTrue();
+  }
+
+  @Test
+  void aFileThatIsOpenGoesByAChangeOfTheDurability() {
+    durability = MetadataDurability.INTERVAL;
+    write();
+    assertThat(flush("relaxed", Flushing.CLOSE)).containsExactly(new FlushStep.Sync(OSD, true));
+    core.synced(OSD, Result.ok(new Synced(5, 1)));
+
+    durability = MetadataDurability.ALWAYS;
+    write();
+    assertThat(flush("strict", Flushing.CLOSE)).containsExactly(new FlushStep.Sync(OSD, false));
+    core.synced(OSD, Result.ok(new Synced(5, 1)));
+
+    assertThat(flush("of what was before", Flushing.FSYNC)).contains(new FlushStep.SyncMetadata());
   }
 
   @Test

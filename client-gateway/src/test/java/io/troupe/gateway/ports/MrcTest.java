@@ -2,11 +2,17 @@ package io.troupe.gateway.ports;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.Attempt;
@@ -14,12 +20,14 @@ import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.Timer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -56,6 +64,13 @@ final class MrcTest {
     final List<CompletableFuture<Result<Done>>> answers = new ArrayList<>();
     Supplier<CompletableFuture<Result<Incarnation>>> incarnation =
         () -> CompletableFuture.completedFuture(Result.ok(new Incarnation(new Epoch(1), 7)));
+
+    DirectoryView view = DirectoryView.EMPTY;
+
+    @Override
+    public DirectoryView view() {
+      return view;
+    }
 
     @Override
     @SuppressWarnings("unchecked") // of an Unlink or an incarnation
@@ -231,5 +246,40 @@ final class MrcTest {
         .join();
 
     assertThat(ids().getFirst().client()).isNotEqualTo(ids().getLast().client());
+  }
+
+  private void directorySays(MetadataDurability durability) {
+    VolumeRecord volume =
+        new VolumeRecord(
+            PARTITION.volume(),
+            "v",
+            new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0).with(durability),
+            List.of(PartitionRecord.first(List.of(new NodeId(new UUID(1, 1))))),
+            VolumeRecord.State.ACTIVE);
+    volumes.view = new DirectoryView(new ViewVersion(1, 1), List.of(), List.of(volume));
+  }
+
+  @Test
+  void eachChangeSaysByWhichDurabilityItsClientGoes() {
+    Mrc ofVolume = mrc.of(PARTITION.volume());
+    answers(Result.ok(Done.DONE));
+    List<Boolean> asksForSyncs = new ArrayList<>();
+
+    for (MetadataDurability said :
+        List.of(
+            MetadataDurability.ALWAYS, MetadataDurability.INTERVAL, MetadataDurability.ALWAYS)) {
+      directorySays(said);
+      assertThat(ofVolume.<Done>once(PARTITION, r -> new VolumeCommand.Unlink(1, Name.of("a"), r)))
+          .isCompleted();
+      asksForSyncs.add(ofVolume.syncsLater());
+    }
+
+    assertThat(attempts())
+        .extracting(Attempt::durability)
+        .containsExactly(
+            Optional.of(MetadataDurability.ALWAYS),
+            Optional.of(MetadataDurability.INTERVAL),
+            Optional.of(MetadataDurability.ALWAYS));
+    assertThat(asksForSyncs).containsExactly(false, true, true);
   }
 }

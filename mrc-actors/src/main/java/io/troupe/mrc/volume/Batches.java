@@ -128,6 +128,10 @@ final class Batches {
     this.damage = new Damage(partition);
   }
 
+  DiskLag lag() {
+    return lag;
+  }
+
   boolean isIdle() {
     return inFlight.isEmpty() && pending.isEmpty() && waiting.isEmpty();
   }

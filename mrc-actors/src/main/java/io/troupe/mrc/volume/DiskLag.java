@@ -1,7 +1,9 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.id.Epoch;
+import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.pekko.RecordChange;
 import io.troupe.mrc.namespace.NamespaceChange;
 import java.util.List;
@@ -12,7 +14,14 @@ import java.util.List;
  * <p>The log of the node is one: what is synced makes all durable that was committed before.
  */
 final class DiskLag {
-  private final MetadataDurability durability;
+  /** Of the last batch. */
+  private MetadataDurability durability;
+
+  /** From the next one on. */
+  private MetadataDurability wanted;
+
+  /** See {@link VolumePolicy#wasAlways}. */
+  private boolean wasAlways;
 
   /** Something that was committed may not be on the disk. An earlier entity may have left it. */
   private boolean behind;
@@ -25,16 +34,34 @@ final class DiskLag {
 
   DiskLag(MetadataDurability durability) {
     this.durability = durability;
+    this.wanted = durability;
     this.behind = durability == MetadataDurability.INTERVAL;
+  }
+
+  /** What the directory says of the volume now. */
+  void goBy(VolumePolicy policy) {
+    wanted = policy.durability().orElse(wanted);
+    wasAlways = policy.wasAlways();
+  }
+
+  /**
+   * Whether its client takes a change for durable when it is answered, and asks for no sync later.
+   * It may hear of another durability earlier or later than this node does.
+   */
+  boolean isReliedOn(Attempt attempt) {
+    return attempt.durability().map(d -> d == MetadataDurability.ALWAYS).orElse(wasAlways);
   }
 
   /**
    * A batch begins. The first one goes on behind the inode numbers that may have been lost: OSDs
-   * may have objects of them.
+   * may have objects of them. That, and the first one with another durability, notes whether some
+   * may be lost from now on.
    *
    * @return whether it has to be synced for that
    */
   boolean begin(NamespaceChange change) {
+    passed &= durability == wanted;
+    durability = wanted;
     passing = false;
     if (!passed && change.isInitialized()) {
       passing = change.passSerials(durability == MetadataDurability.INTERVAL);

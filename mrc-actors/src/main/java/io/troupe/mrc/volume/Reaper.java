@@ -7,7 +7,6 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.Namespace;
 import io.troupe.mrc.namespace.Tree.Garbage;
@@ -81,8 +80,8 @@ final class Reaper {
   private final Deque<Garbage> todo = new ArrayDeque<>();
 
   /**
-   * Where changes do not wait for the disk: garbage that may not be on it. To delete its objects
-   * then could leave the file without them.
+   * Garbage that may not be on the disk. To delete its objects then could leave the file without
+   * them.
    */
   private List<Garbage> unsynced = new ArrayList<>();
 
@@ -201,10 +200,9 @@ final class Reaper {
   }
 
   private void add(List<Garbage> files) {
-    boolean synced = settings.durability() == MetadataDurability.ALWAYS;
     for (Garbage g : files) {
       if (todo.size() + unsynced.size() + syncing.size() < MAX_TODO) {
-        (synced ? todo : unsynced).add(g);
+        unsynced.add(g);
       } else {
         incomplete = true;
       }

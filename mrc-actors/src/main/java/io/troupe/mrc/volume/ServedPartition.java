@@ -236,7 +236,8 @@ final class ServedPartition {
     switch (command) {
       case VolumeCommand.Change c -> {
         if (!neighbours.joins(c, attempt)) {
-          change(changes.operation(c, Optional.of(attempt)));
+          QueuedChange<?> operation = changes.operation(c, Optional.of(attempt));
+          change(batches.lag().isReliedOn(attempt) ? operation.synced() : operation);
         }
       }
       case VolumeCommand.OpenFile c -> opens.open(c, Optional.of(attempt));

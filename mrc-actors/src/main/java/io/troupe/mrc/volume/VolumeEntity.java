@@ -255,6 +255,7 @@ public final class VolumeEntity {
 
   private Behavior<VolumeCommand> begin(TimerScheduler<VolumeCommand> timers) {
     context.getLog().info("partition={} epoch={} event=serving", partition, epoch.number());
+    followDirectory();
     reaper.tell(new Reaper.Begin());
     timers.startTimerWithFixedDelay(new ForgetOutcomes(), Duration.ZERO, FORGET_INTERVAL);
     if (hasNeighbours) {
@@ -326,7 +327,10 @@ public final class VolumeEntity {
                   result -> reaper.tell(new Reaper.Synced(result instanceof Result.Ok<Done>))));
       case ForgetOutcomes f -> forgetting.begin();
       case Leased l -> tenure.leased(l.reply());
-      case Renew r -> tenure.claim();
+      case Renew r -> {
+        tenure.claim();
+        followDirectory();
+      }
       case Begin b -> {}
       case Journal.Told(Committer.Committed c) -> batches.committed();
       case Journal.Told(Committer.Recovered(long highest)) -> {
@@ -337,6 +341,13 @@ public final class VolumeEntity {
       case Stop s -> stopping = true;
       default -> context.getLog().warn("event=unknown message={}", command);
     }
+  }
+
+  private void followDirectory() {
+    Registry.get(context.getSystem())
+        .view()
+        .volume(partition.volume())
+        .ifPresent(v -> batches.lag().goBy(v.policy()));
   }
 
   /** When nothing waits any more. What is open clients tell the next one. */

@@ -12,6 +12,7 @@ import java.time.Duration;
  * @param maxOpens opens that a Volume counts by itself; File entities count those beyond
  * @param reapAtOnce files whose objects are deleted at a time
  * @param reapInterval how often deletions that failed are tried again
+ * @param durability of volumes that have none of their own
  * @param reopenGrace how long after its begin a Volume takes every file for one that may be open
  */
 public record VolumeSettings(
@@ -79,22 +80,6 @@ public record VolumeSettings(
         maxActiveVolumes,
         maxActiveFiles,
         MetadataDurability.ALWAYS);
-  }
-
-  /** The same for a volume that has its own. */
-  public VolumeSettings with(MetadataDurability ofVolume) {
-    return new VolumeSettings(
-        maxBatch,
-        maxPending,
-        maxOpens,
-        reapAtOnce,
-        reapInterval,
-        leaseDuration,
-        requestTimeout,
-        maxActiveVolumes,
-        maxActiveFiles,
-        ofVolume,
-        reopenGrace);
   }
 
   /**

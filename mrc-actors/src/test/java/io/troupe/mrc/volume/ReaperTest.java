@@ -16,7 +16,6 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.Around;
@@ -34,6 +33,7 @@ import java.util.UUID;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.sharding.typed.ShardingEnvelope;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -58,7 +58,7 @@ final class ReaperTest {
 
   private final MapRecords records = new MapRecords();
   private Around around;
-  private ActorRef<Reaper.Command> reaper;
+  private volatile ActorRef<Reaper.Command> reaper;
   private int names;
 
   @BeforeAll
@@ -75,19 +75,31 @@ final class ReaperTest {
   void spawn() {
     around = new Around(node);
     node.online(FIRST, SECOND);
-    reaper = reaper(SETTINGS);
+    reaper = reaper(withEverythingOnItsDisk());
     change(n -> n.initialize(new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0)));
   }
 
-  private ActorRef<Reaper.Command> reaper(VolumeSettings settings) {
+  /** The Volume's probe, but that the reaper is told at once that its garbage is durable. */
+  private ActorRef<VolumeCommand> withEverythingOnItsDisk() {
+    ActorRef<VolumeCommand> probe = around.volume.ref();
+    return node.kit()
+        .spawn(
+            Behaviors.receiveMessage(
+                command -> {
+                  if (command instanceof VolumeEntity.SyncForReaper) {
+                    reaper.tell(new Reaper.Synced(true));
+                  } else {
+                    probe.tell(command);
+                  }
+                  return Behaviors.same();
+                }));
+  }
+
+  private ActorRef<Reaper.Command> reaper(ActorRef<VolumeCommand> volume) {
     return node.kit()
         .spawn(
             Reaper.create(
-                PARTITION,
-                new Namespace(PARTITION, records),
-                around.volume.ref(),
-                around.entities(),
-                settings));
+                PARTITION, new Namespace(PARTITION, records), volume, around.entities(), SETTINGS));
   }
 
   @AfterEach
@@ -207,21 +219,9 @@ final class ReaperTest {
   }
 
   @Test
-  void whereChangesDoNotWaitForTheDiskNothingIsDeletedBeforeItsRecordIsThere() {
+  void nothingIsDeletedBeforeItsRecordIsOnTheDisk() {
     kill();
-    reaper =
-        reaper(
-            new VolumeSettings(
-                256,
-                100,
-                100,
-                2,
-                TICK,
-                Duration.ofSeconds(15),
-                TIMEOUT,
-                10,
-                10,
-                MetadataDurability.INTERVAL));
+    reaper = reaper(around.volume.ref());
     begin();
     long first = garbage(FIRST);
     reaper.tell(new Reaper.Discarded(new Namespace(PARTITION, records).garbage(0, 10)));

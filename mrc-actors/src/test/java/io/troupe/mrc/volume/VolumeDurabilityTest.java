@@ -3,6 +3,8 @@ package io.troupe.mrc.volume;
 import static io.troupe.mrc.volume.Asking.ROOT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -11,12 +13,15 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.CreatedFile;
 import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.TestNode;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
@@ -36,6 +41,7 @@ final class VolumeDurabilityTest {
   private static TestNode node;
 
   private ServedVolume volume;
+  private long changes;
 
   @BeforeAll
   static void start() {
@@ -238,5 +244,61 @@ final class VolumeDurabilityTest {
     serveAgain(MetadataDurability.ALWAYS);
     assertThat(commits()).isEqualTo(commits + 2);
     assertThat(volume.file("c")).isEqualTo(first + 2);
+  }
+
+  /** The Volume looks when it renews its lease. */
+  private void directorySays(VolumePolicy policy) {
+    node.show(
+        new VolumeRecord(
+            volume.partition().volume(),
+            "v",
+            policy,
+            List.of(PartitionRecord.first(List.of(TestNode.SELF))),
+            VolumeRecord.State.ACTIVE));
+    node.pass(ServedVolume.LEASE.dividedBy(3));
+    volume.<Incarnation>done(VolumeCommand.GetIncarnation::new);
+  }
+
+  /** How many syncs a change takes whose client says so. */
+  private long syncsOfAChange(long file, Optional<MetadataDurability> said) {
+    long before = syncs();
+    Attempt attempt = new Attempt(new OperationId(CLIENT, 2, ++changes), false, 0, 0, said);
+    volume.<Attributes>done(r -> new VolumeCommand.Once(attempt, report(file, changes, r)));
+    return syncs() - before;
+  }
+
+  @Test
+  void aVolumeInUseIsMadeStricter() {
+    serve(MetadataDurability.INTERVAL);
+    long file = volume.file("f");
+    assertThat(syncsOfAChange(file, Optional.empty())).isZero();
+    assertThat(syncsOfAChange(file, Optional.of(MetadataDurability.ALWAYS)))
+        .as("of a client that hears of it first")
+        .isOne();
+
+    directorySays(
+        ServedVolume.POLICY.with(MetadataDurability.INTERVAL).changedTo(MetadataDurability.ALWAYS));
+    volume.file("g");
+
+    assertThat(syncsOfAChange(file, Optional.of(MetadataDurability.INTERVAL)))
+        .as("of one that hears of it last")
+        .isOne();
+  }
+
+  @Test
+  void aVolumeInUseIsRelaxedForClientsThatKnowIt() {
+    serve(MetadataDurability.ALWAYS);
+    long file = volume.file("f");
+
+    directorySays(
+        ServedVolume.POLICY.with(MetadataDurability.ALWAYS).changedTo(MetadataDurability.INTERVAL));
+
+    Optional<MetadataDurability> knows = Optional.of(MetadataDurability.INTERVAL);
+    assertThat(syncsOfAChange(file, knows)).as("notes that numbers may be lost").isOne();
+    assertThat(syncsOfAChange(file, knows)).isZero();
+    assertThat(syncsOfAChange(file, Optional.of(MetadataDurability.ALWAYS))).isOne();
+    assertThat(syncsOfAChange(file, Optional.empty())).as("of an earlier version").isOne();
+    serveAgain(MetadataDurability.ALWAYS);
+    assertThat(volume.file("g")).isGreaterThan(file + 1_000_000);
   }
 }

@@ -29,6 +29,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       NodeCommand.class,
       MakeVolumeCommand.class,
       ListVolumesCommand.class,
+      ChangeVolumeCommand.class,
       RemoveVolumeCommand.class,
       MountCommand.class,
       UnmountCommand.class,

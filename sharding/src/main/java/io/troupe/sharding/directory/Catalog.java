@@ -155,6 +155,9 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
             (state, c) -> Effect().reply(c.replyTo(), core.news(state, c.known(), time.instant())))
         .onCommand(DirectoryCommand.CreateVolume.class, this::create)
         .onCommand(DirectoryCommand.RemoveVolume.class, this::remove)
+        .onCommand(
+            DirectoryCommand.ChangeDurability.class,
+            (state, c) -> note(state.changed(c.volume(), c.durability()), c.replyTo()))
         .onCommand(DirectoryCommand.MakeSets.class, this::makeSets)
         .onCommand(DirectoryCommand.ChangePartition.class, this::change)
         .onCommand(DirectoryCommand.ReportPartitions.class, this::reported)

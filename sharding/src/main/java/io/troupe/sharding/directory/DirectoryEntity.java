@@ -116,6 +116,8 @@ public final class DirectoryEntity {
       case DirectoryCommand.DrainOsd c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
       case DirectoryCommand.GetKeepers c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
       case DirectoryCommand.MakeSets c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirectoryCommand.ChangeDurability c ->
+          c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
       case DirectoryCommand.ReportPartitions c -> {}
       case DirectoryCommand.Heartbeat c -> {}
       case DirectoryCommand.GetNews c -> {}

@@ -5,10 +5,13 @@ import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.serialization.Added;
 import io.troupe.actors.serialization.KryoSerializable;
+import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.lsm.pekko.Essential;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -115,6 +118,23 @@ public record DirectoryState(
     next.removeIf(v -> v.id().equals(volume.id()));
     next.add(volume);
     return new DirectoryState(services, next, keepers, protocol, sets, draining);
+  }
+
+  /** With another durability of a volume; empty where it has that one. */
+  Result<Optional<DirectoryState>> changed(String name, MetadataDurability durability) {
+    Optional<VolumeRecord> found = volume(name).filter(v -> v.state() == VolumeRecord.State.ACTIVE);
+    if (found.isEmpty()) {
+      return Result.failed(Errno.ENOENT, "no volume " + name);
+    }
+    if (protocol < Protocol.DURABILITY) {
+      return Result.failed(
+          Errno.EAGAIN,
+          "to change the durability needs a newer version of Troupe than some of the registered nodes run");
+    }
+    return Result.ok(
+        found
+            .filter(v -> !v.policy().durability().equals(Optional.of(durability)))
+            .map(v -> with(v.with(v.policy().changedTo(durability)))));
   }
 
   DirectoryState without(VolumeRecord volume) {

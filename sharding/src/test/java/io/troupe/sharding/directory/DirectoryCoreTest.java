@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
@@ -14,6 +15,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumePolicy;
 import java.time.Duration;
 import java.time.Instant;
@@ -386,5 +388,28 @@ final class DirectoryCoreTest {
     assertThat(errno(core.heartbeat(state, service(5, 10, Role.GATEWAY), NOW)))
         .isEqualTo(Errno.EAGAIN);
     assertThat(core.heartbeat(state, service(4, 10, Role.OSD), NOW).orThrow()).isPresent();
+  }
+
+  @Test
+  void theDurabilityOfAVolumeChangesWhenAllNodesKnowHow() {
+    beat(speaking(1, Protocol.DURABILITY - 1));
+    state =
+        state.with(
+            new VolumeRecord(
+                ID,
+                "v",
+                POLICY.with(MetadataDurability.ALWAYS),
+                List.of(PartitionRecord.first(List.of(speaking(1, 1).node()))),
+                VolumeRecord.State.ACTIVE));
+    assertThat(errno(state.changed("v", MetadataDurability.INTERVAL))).isEqualTo(Errno.EAGAIN);
+    beat(speaking(1, Protocol.DURABILITY));
+
+    state = state.changed("v", MetadataDurability.INTERVAL).orThrow().orElseThrow();
+
+    VolumePolicy policy = state.volume(ID).orElseThrow().policy();
+    assertThat(policy.durability()).contains(MetadataDurability.INTERVAL);
+    assertThat(policy.wasAlways()).isTrue();
+    assertThat(state.changed("v", MetadataDurability.INTERVAL).orThrow()).isEmpty();
+    assertThat(errno(state.changed("w", MetadataDurability.ALWAYS))).isEqualTo(Errno.ENOENT);
   }
 }
