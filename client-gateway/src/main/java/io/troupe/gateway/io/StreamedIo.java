@@ -1,5 +1,6 @@
 package io.troupe.gateway.io;
 
+import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
@@ -12,6 +13,7 @@ import io.troupe.actors.stream.Transfer;
 import io.troupe.gateway.ports.ClusterPort;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -44,7 +46,7 @@ public final class StreamedIo implements ObjectIo {
       return CompletableFuture.completedFuture(
           Result.failed(
               Errno.ETIMEDOUT,
-              "OSD " + osd + (status.isEmpty() ? " is not registered" : " is offline")));
+              "OSD " + osd + (status.isEmpty() ? " is not registered" : " does not answer")));
     }
     if (!osd.isSet()) {
       return streams.transfer(endpoint.get(), request, memory, patience);
@@ -99,9 +101,26 @@ public final class StreamedIo implements ObjectIo {
 
   @Override
   public boolean isThere(OsdId osd) {
-    return cluster.nodesOf(osd).stream()
-        .flatMap(node -> cluster.view().service(node).stream())
-        .flatMap(s -> s.record().stream().stream())
-        .anyMatch(streams::hears);
+    DirectoryView view = cluster.view();
+    return !lacksMajority(view, osd)
+        && cluster.nodesOf(osd).stream()
+            .flatMap(node -> view.service(node).stream())
+            .flatMap(s -> s.record().stream().stream())
+            .anyMatch(streams::hears);
+  }
+
+  /**
+   * Those who are left of such a set answer pings, and wait for no disk: none of them can serve.
+   */
+  private static boolean lacksMajority(DirectoryView view, OsdId osd) {
+    List<NodeId> members =
+        osd.isSet()
+            ? view.set(osd.set()).map(s -> s.keepers().members()).orElse(List.of())
+            : List.of();
+    long online =
+        members.stream()
+            .filter(m -> view.service(m).filter(ServiceStatus::online).isPresent())
+            .count();
+    return !members.isEmpty() && 2 * online <= members.size();
   }
 }

@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
@@ -105,6 +108,41 @@ final class StreamedIoTest {
 
       assertThat(write(io, Duration.ofSeconds(30))).isDone();
       assertThat(passedOver).containsExactly(NODE, NODE);
+    }
+  }
+
+  /** Else its clients would wait for as long as for a disk that stands still. */
+  @ParameterizedTest
+  @CsvSource({"true, true", "false, false"})
+  void aSetIsThereWhileMostOfItsMembersAre(boolean secondIsOnline, boolean isThere)
+      throws Exception {
+    List<NodeId> members = List.of(NODE, new NodeId(new UUID(0, 2)), new NodeId(new UUID(0, 3)));
+    ServiceRecord second =
+        new ServiceRecord(members.get(1), List.of(Role.OSD), "h:2", Optional.empty(), 1, 1);
+    try (ObjectStreamServer server =
+            ObjectStreamServer.start(
+                SETTINGS, "127.0.0.1", (request, payload, to) -> to.failed(Errno.EBUSY, "no"));
+        ObjectStreamClient client = ObjectStreamClient.startBesideServers(SETTINGS)) {
+      NoCluster cluster =
+          new OneMember(server.endpoint()) {
+            @Override
+            public DirectoryView view() {
+              return new DirectoryView(
+                  ViewVersion.NONE,
+                  List.of(
+                      super.view().services().getFirst(),
+                      new ServiceStatus(second, secondIsOnline, 0)),
+                  List.of(),
+                  Optional.empty(),
+                  Protocol.NEWEST,
+                  List.of(new OsdSet(SET.set(), PartitionRecord.first(members))));
+            }
+          };
+      StreamedIo io = new StreamedIo(cluster, client);
+      assertThat(write(io, Duration.ofSeconds(5)).get(20, TimeUnit.SECONDS))
+          .isInstanceOf(Result.Failed.class);
+
+      assertThat(io.isThere(SET)).isEqualTo(isThere);
     }
   }
 
