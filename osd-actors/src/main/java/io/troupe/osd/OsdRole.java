@@ -73,7 +73,7 @@ public final class OsdRole implements AutoCloseable {
   private final ObjectStore store;
   private final Executor disk;
   private final Scrubber scrubber;
-  private final Elsewhere elsewhere = new Elsewhere();
+  private final Elsewhere elsewhere;
   private final DamagedFiles damaged = new DamagedFiles();
   private final ReadSharing sharing;
   private final long openedAt = System.nanoTime();
@@ -101,6 +101,7 @@ public final class OsdRole implements AutoCloseable {
     this.store = store;
     this.disk = disk;
     this.scrubber = new Scrubber(settings.scrubInterval(), Clock.systemUTC(), damaged::found);
+    this.elsewhere = new Elsewhere(settings.healBytesPerSecond());
     this.sharing = new ReadSharing(settings.sharesReads());
     scrubber.add(store);
   }

@@ -65,9 +65,15 @@ public final class Elsewhere {
   private record Ways(
       Entities entities, Registry registry, ObjectStreamClient streams, long since) {}
 
-  private final Pace pace = new Pace(BYTES_PER_SECOND, BYTES_AT_ONCE, System.nanoTime());
+  private final Pace pace;
   private final Semaphore passedOn = new Semaphore(PASSED_ON_BYTES);
   private volatile @Nullable Ways ways;
+
+  /** One that copies at most so much in a second. */
+  public Elsewhere(long bytesPerSecond) {
+    this.pace =
+        new Pace(Math.min(bytesPerSecond, BYTES_PER_SECOND), BYTES_AT_ONCE, System.nanoTime());
+  }
 
   /** From now on others can be reached. */
   public void connect(Entities entities, Registry registry, ObjectStreamClient streams) {

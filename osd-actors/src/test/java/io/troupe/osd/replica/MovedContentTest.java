@@ -400,7 +400,8 @@ final class MovedContentTest {
   void aFileThatHasLostWritesStaysAsLongAsAfterAStart() throws Exception {
     SimStore store = new SimStore();
     FileObjects f = store.open(FILE);
-    ReplicaEntity.Place place = new ReplicaEntity.Place(from.id, FILE, new Elsewhere(), 5);
+    ReplicaEntity.Place place =
+        new ReplicaEntity.Place(from.id, FILE, new Elsewhere(Long.MAX_VALUE), 5);
     assertThat(place.opened(f, 7).servedSince()).isEqualTo(5);
     f.write(0, 0, MemorySegment.ofArray(new byte[] {1}));
     f.abandon();
