@@ -175,13 +175,23 @@ public final class Cluster implements AutoCloseable {
    */
   public void awaitCopies() throws IOException, InterruptedException {
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(HEALS_SECONDS);
-    String status = run("status");
+    String status = status();
     while (status.contains("! content")) {
       if (System.nanoTime() > end) {
         throw new WrongResult("copies are missing for " + HEALS_SECONDS + " s: " + status);
       }
       TimeUnit.SECONDS.sleep(3);
-      status = run("status");
+      status = status();
+    }
+  }
+
+  /** One more JVM that starts on a busy machine may give up before it is answered. */
+  private String status() throws IOException {
+    try {
+      return run("status");
+    } catch (IllegalStateException e) {
+      System.out.println("    status has failed, and is asked for again");
+      return run("status");
     }
   }
 

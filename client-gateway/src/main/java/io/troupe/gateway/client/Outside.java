@@ -92,11 +92,7 @@ final class Outside implements AutoCloseable {
     Outside outside = new Outside(entrances, config, settings);
     boolean connected = false;
     try {
-      outside
-          .port
-          .refresh()
-          .toCompletableFuture()
-          .get(CONNECT_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+      outside.awaitView();
       connected = true;
       return outside;
     } catch (ExecutionException | TimeoutException e) {
@@ -107,6 +103,23 @@ final class Outside implements AutoCloseable {
     } finally {
       if (!connected) {
         outside.system().terminate();
+      }
+    }
+  }
+
+  /**
+   * The directory's node may have died with the question: another one serves some seconds later.
+   */
+  private void awaitView() throws ExecutionException, InterruptedException, TimeoutException {
+    long until = System.nanoTime() + CONNECT_LIMIT.toNanos();
+    while (true) {
+      try {
+        port.refresh().toCompletableFuture().get(until - System.nanoTime(), TimeUnit.NANOSECONDS);
+        return;
+      } catch (ExecutionException e) {
+        if (!(e.getCause() instanceof TimeoutException)) {
+          throw e;
+        }
       }
     }
   }
