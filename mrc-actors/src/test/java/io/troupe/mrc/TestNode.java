@@ -3,6 +3,7 @@ package io.troupe.mrc;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
@@ -115,6 +116,18 @@ public final class TestNode implements AutoCloseable {
         new ServiceRecord(
             osd.node(), List.of(Role.OSD), "127.0.0.1:1", Optional.empty(), 1L << 40, 1L << 40);
     show(List.of(new ServiceStatus(before.givenUp(), false, 0)));
+  }
+
+  /** The same OSDs in a cluster that has come to the newest protocol. */
+  public void upgraded() {
+    Registry registry = Registry.get(kit.system());
+    registry.publish(
+        new DirectoryView(
+            new ViewVersion(1, ++views),
+            registry.view().services(),
+            List.of(),
+            Optional.empty(),
+            Protocol.NEWEST));
   }
 
   /** The registry shows the same OSDs, and that volume. */

@@ -47,7 +47,10 @@ public final class Protocol {
   /** In which the durability of a volume is changed. */
   public static final int DURABILITY = 12;
 
-  public static final int NEWEST = DURABILITY;
+  /** In which one message has an OSD delete many files, or give many ranges back. */
+  public static final int BULK = 13;
+
+  public static final int NEWEST = BULK;
 
   private Protocol() {}
 }

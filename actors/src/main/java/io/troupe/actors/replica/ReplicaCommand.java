@@ -43,6 +43,20 @@ public sealed interface ReplicaCommand {
    */
   record Delete(ActorRef<Result<Done>> replyTo) implements ReplicaCommand {}
 
+  /**
+   * As {@link Delete} of other files of the volume, without an entity for each. Asked of the
+   * Replica of the root directory, which has no content of its own. The answer names those that are
+   * deleted; the others, such as those that are in use, are to be asked for one by one.
+   *
+   * @param inodes some hundred at most
+   */
+  record DeleteFiles(List<Long> inodes, ActorRef<Result<List<Long>>> replyTo)
+      implements ReplicaCommand {
+    public DeleteFiles {
+      inodes = List.copyOf(inodes);
+    }
+  }
+
   /** Counts what there is; takes seconds for a million objects. */
   record Describe(ActorRef<Result<ReplicaDescription>> replyTo) implements ReplicaCommand {}
 
@@ -61,8 +75,20 @@ public sealed interface ReplicaCommand {
     }
   }
 
-  /** Gives a range of a set's segment back to the disk; for who keeps a copy of that alone. */
-  record Free(long offset, long lengthBytes) implements ReplicaCommand {}
+  /**
+   * Gives a range of a set's segment back to the disk; for who keeps a copy of that alone.
+   *
+   * @param more ranges of the same segment
+   */
+  record Free(long offset, long lengthBytes, @Added List<Free> more) implements ReplicaCommand {
+    public Free {
+      more = List.copyOf(more);
+    }
+
+    public Free(long offset, long lengthBytes) {
+      this(offset, lengthBytes, List.of());
+    }
+  }
 
   /**
    * Has the OSD copy the file's content to another one, and leave it to that, while it is in use;

@@ -185,7 +185,8 @@ public final class ActorsRegistrations implements KryoRegistrations {
         ReplicaCommand.Receive.class,
         ReplicaCommand.Keep.class,
         ReplicaCommand.Discard.class,
-        MoveStatus.class);
+        MoveStatus.class,
+        ReplicaCommand.DeleteFiles.class);
     r.addAll(
         240,
         LeaseCommand.Acquire.class,

@@ -1,8 +1,8 @@
 package io.troupe.mrc.volume;
 
+import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
@@ -16,8 +16,12 @@ import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -62,6 +66,9 @@ final class Reaper {
 
   /** So long new garbage waits for more, unless there is enough for all that may be under way. */
   static final Duration COLLECTING = Duration.ofMillis(100);
+
+  /** From so many files on an OSD is asked for all at once: it may leave each to be asked for. */
+  static final int LEAST_TOGETHER = 4;
 
   /** Orphans reminded of per tick. */
   private static final int MAX_ORPHANS = 1_000;
@@ -238,32 +245,76 @@ final class Reaper {
       unsynced = new ArrayList<>();
       volume.tell(new VolumeEntity.SyncForReaper());
     }
-    while (underWay.size() < settings.reapAtOnce() && !todo.isEmpty()) {
-      Garbage g = todo.remove();
-      if (underWay.add(g.inode())) {
-        delete(g);
-      }
+    if (underWay.size() <= settings.reapAtOnce() / 2) { // else they would go one by one
+      deleteNext();
     }
     return Behaviors.same();
   }
 
-  private void delete(Garbage g) {
-    FileId file = new FileId(partition.volume(), g.inode());
-    List<CompletableFuture<Result<Done>>> answers = new ArrayList<>();
-    for (ReplicaLocation replica : g.xlocs().replicas()) {
-      for (OsdId osd : replica.osds()) {
-        if (!osd.isSet() && registry.isGivenUp(osd.node())) {
-          continue; // nothing is left of it there
-        }
-        if (!osd.isSet() && !registry.isOnline(osd.node())) {
-          context.getSelf().tell(new Deleted(g.inode(), false));
-          return;
-        }
-        answers.add(
-            entities
-                .<Result<Done>>ask(osd, file, ReplicaCommand.Delete::new, settings.requestTimeout())
-                .toCompletableFuture());
+  private void deleteNext() {
+    Map<Long, List<OsdId>> places = new LinkedHashMap<>();
+    Map<OsdId, List<Long>> byOsd = new HashMap<>();
+    while (underWay.size() < settings.reapAtOnce() && !todo.isEmpty()) {
+      Garbage g = todo.remove();
+      if (!underWay.add(g.inode())) {
+        continue;
       }
+      List<OsdId> osds =
+          g.xlocs().replicas().stream()
+              .flatMap(replica -> replica.osds().stream())
+              .filter(
+                  osd -> osd.isSet() || !registry.isGivenUp(osd.node())) // nothing is left there
+              .toList();
+      if (osds.stream().allMatch(osd -> osd.isSet() || registry.isOnline(osd.node()))) {
+        places.put(g.inode(), osds);
+        osds.forEach(osd -> byOsd.computeIfAbsent(osd, o -> new ArrayList<>()).add(g.inode()));
+      } else {
+        context.getSelf().tell(new Deleted(g.inode(), false));
+      }
+    }
+    Map<OsdId, CompletableFuture<Set<Long>>> together = new HashMap<>();
+    byOsd.forEach((osd, inodes) -> together.put(osd, deleteTogether(osd, inodes)));
+    places.forEach((inode, osds) -> delete(inode, osds, together));
+  }
+
+  /** Those that the OSD has deleted; it is asked for each of the others then. */
+  private CompletableFuture<Set<Long>> deleteTogether(OsdId osd, List<Long> inodes) {
+    if (inodes.size() < LEAST_TOGETHER || registry.view().protocol() < Protocol.BULK) {
+      return CompletableFuture.completedFuture(Set.of());
+    }
+    return entities
+        .<Result<List<Long>>>ask(
+            osd,
+            file(FileId.ROOT_INODE),
+            r -> new ReplicaCommand.DeleteFiles(inodes, r),
+            settings.requestTimeout())
+        .handle(
+            (answer, failure) ->
+                answer instanceof Result.Ok<List<Long>>(List<Long> deleted)
+                    ? Set.copyOf(deleted)
+                    : Set.<Long>of())
+        .toCompletableFuture();
+  }
+
+  private FileId file(long inode) {
+    return new FileId(partition.volume(), inode);
+  }
+
+  private void delete(
+      long inode, List<OsdId> osds, Map<OsdId, CompletableFuture<Set<Long>>> together) {
+    List<CompletableFuture<Result<Done>>> answers = new ArrayList<>();
+    for (OsdId osd : osds) {
+      answers.add(
+          Objects.requireNonNull(together.get(osd))
+              .thenCompose(
+                  deleted ->
+                      deleted.contains(inode)
+                          ? CompletableFuture.completedFuture(Result.ok(Done.DONE))
+                          : entities.<Result<Done>>ask(
+                              osd,
+                              file(inode),
+                              ReplicaCommand.Delete::new,
+                              settings.requestTimeout())));
     }
     CompletableFuture<Void> all =
         CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new));
@@ -271,7 +322,7 @@ final class Reaper {
         all,
         (nothing, failure) ->
             new Deleted(
-                g.inode(),
+                inode,
                 failure == null
                     && answers.stream().allMatch(a -> a.join() instanceof Result.Ok<Done>)));
   }

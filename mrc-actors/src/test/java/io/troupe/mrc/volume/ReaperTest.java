@@ -31,6 +31,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
@@ -75,7 +76,7 @@ final class ReaperTest {
   void spawn() {
     around = new Around(node);
     node.online(FIRST, SECOND);
-    reaper = reaper(withEverythingOnItsDisk());
+    reaper = reaper(withEverythingOnItsDisk(), SETTINGS);
     change(n -> n.initialize(new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0)));
   }
 
@@ -95,11 +96,11 @@ final class ReaperTest {
                 }));
   }
 
-  private ActorRef<Reaper.Command> reaper(ActorRef<VolumeCommand> volume) {
+  private ActorRef<Reaper.Command> reaper(ActorRef<VolumeCommand> volume, VolumeSettings settings) {
     return node.kit()
         .spawn(
             Reaper.create(
-                PARTITION, new Namespace(PARTITION, records), volume, around.entities(), SETTINGS));
+                PARTITION, new Namespace(PARTITION, records), volume, around.entities(), settings));
   }
 
   @AfterEach
@@ -221,7 +222,7 @@ final class ReaperTest {
   @Test
   void nothingIsDeletedBeforeItsRecordIsOnTheDisk() {
     kill();
-    reaper = reaper(around.volume.ref());
+    reaper = reaper(around.volume.ref(), SETTINGS);
     begin();
     long first = garbage(FIRST);
     reaper.tell(new Reaper.Discarded(new Namespace(PARTITION, records).garbage(0, 10)));
@@ -448,5 +449,63 @@ final class ReaperTest {
     around.volume.expectNoMessage(Duration.ofMillis(20));
     node.pass(TICK);
     around.volume.receiveSeveralMessages(1_000, TestNode.LIMIT);
+  }
+
+  /** So many files that the first OSD is worth being asked for all at once. */
+  private List<Long> much() {
+    kill();
+    reaper =
+        reaper(
+            withEverythingOnItsDisk(),
+            new VolumeSettings(256, 100, 100, 100, TICK, Duration.ofSeconds(15), TIMEOUT, 10, 10));
+    return Stream.generate(() -> garbage(FIRST)).limit(Reaper.LEAST_TOGETHER).toList();
+  }
+
+  private ReplicaCommand.DeleteFiles askedForAll(List<Long> files) {
+    ReplicaCommand.DeleteFiles all = (ReplicaCommand.DeleteFiles) around.replicaGets().message();
+    assertThat(all.inodes()).isEqualTo(files);
+    return all;
+  }
+
+  private List<Object> reapedNext(int files) {
+    return List.copyOf(around.volume.receiveSeveralMessages(files, TestNode.LIMIT));
+  }
+
+  @Test
+  void anOsdIsAskedForManyAtOnceAndThenForEachThatItLeft() {
+    List<Long> files = much();
+    List<Long> unused = files.subList(1, files.size());
+    node.upgraded();
+    begin();
+
+    askedForAll(files).replyTo().tell(Result.ok(unused));
+
+    assertThat(reapedNext(unused.size()))
+        .containsExactlyInAnyOrderElementsOf(
+            unused.stream().map(VolumeEntity.Reaped::new).toList());
+    asked(FIRST, files.getFirst()).replyTo().tell(DONE);
+    reaped(files.getFirst());
+  }
+
+  @Test
+  void whereItRefusesThatNoRecordGoes() {
+    List<Long> files = much();
+    node.upgraded();
+    begin();
+
+    askedForAll(files).replyTo().tell(Result.failed(Errno.EBUSY, "another one serves"));
+
+    assertThat(around.replicas.receiveSeveralMessages(files.size(), TestNode.LIMIT))
+        .allMatch(e -> e.message() instanceof ReplicaCommand.Delete);
+    around.volume.expectNoMessage(Duration.ofMillis(20));
+  }
+
+  @Test
+  void osdsOfAnEarlierVersionAreAskedForEach() {
+    List<Long> files = much();
+
+    begin();
+
+    files.forEach(file -> asked(FIRST, file));
   }
 }

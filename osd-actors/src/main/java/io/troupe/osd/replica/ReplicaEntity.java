@@ -233,6 +233,7 @@ public final class ReplicaEntity {
               new ReplicaRequest.Truncate(
                   t.truncateEpoch(), t.sizeBytes(), t.location(), t.replyTo()::tell));
       case ReplicaCommand.Delete d -> core.take(new ReplicaRequest.Delete(d.replyTo()::tell));
+      case ReplicaCommand.DeleteFiles d -> disk.execute(() -> deleteOthers(d));
       case ReplicaCommand.Describe d -> core.take(new ReplicaRequest.Describe(d.replyTo()::tell));
       case ReplicaCommand.FindExtents f
           when f.checks() && place.isPresent() && objects.residence() instanceof Residence.Gone g ->
@@ -273,6 +274,13 @@ public final class ReplicaEntity {
     return stopping && core.isAtRest() ? Behaviors.stopped() : Behaviors.same();
   }
 
+  private void deleteOthers(ReplicaCommand.DeleteFiles command) {
+    var unused =
+        objects
+            .deleteOthers(command.inodes())
+            .thenAccept(deleted -> command.replyTo().tell(Result.ok(deleted)));
+  }
+
   /** Beside all else: it goes by what the index has. */
   private Result<ReplicaExtents> check(long from) {
     try {
@@ -299,6 +307,7 @@ public final class ReplicaEntity {
       case ReplicaCommand.Sync s -> s.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Truncate t -> t.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Delete d -> d.replyTo().tell(Result.failed(errno, detail));
+      case ReplicaCommand.DeleteFiles d -> d.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Describe d -> d.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.FindExtents f -> f.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Move m -> m.replyTo().tell(Result.failed(errno, detail));

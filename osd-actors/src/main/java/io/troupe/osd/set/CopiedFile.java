@@ -429,23 +429,30 @@ final class CopiedFile implements BlockFile {
 
   @Override
   public void punch(long offset, long length) throws IOException {
+    punch(List.of(new Range(offset, length)));
+  }
+
+  @Override
+  public void punch(List<Range> ranges) throws IOException {
     disk.requireServing();
     List<Message> messages = new ArrayList<>(1);
-    freed(offset, length, messages);
+    freed(ranges, messages);
     // By another way, on which it would overtake them: they would take the room again.
-    Consumer<NodeId> free = m -> disk.copies().free(m, id, offset, length);
+    Consumer<NodeId> free = m -> disk.copies().free(m, id, ranges);
     messages.forEach(m -> send(m, free));
-    own.punch(offset, length);
+    own.punch(ranges);
     if (messages.isEmpty()) {
       nodes(disk.copies().members()).forEach(free);
     }
   }
 
-  private synchronized void freed(long offset, long length, List<Message> messages) {
-    if (bundle != null && bundle.overlaps(offset, length)) {
-      seal(messages);
+  private synchronized void freed(List<Range> ranges, List<Message> messages) {
+    for (Range r : ranges) {
+      if (bundle != null && bundle.overlaps(r.offset(), r.length())) {
+        seal(messages);
+      }
+      unsynced.freed(location(r.offset()), r.length() / BLOCK);
     }
-    unsynced.freed(location(offset), length / BLOCK);
   }
 
   @Override

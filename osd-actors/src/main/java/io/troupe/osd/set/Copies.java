@@ -1,6 +1,7 @@
 package io.troupe.osd.set;
 
 import io.troupe.actors.id.NodeId;
+import io.troupe.osd.store.BlockFile;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Optional;
@@ -67,8 +68,8 @@ public interface Copies {
   /** Reads as many bytes as there is room for; what is not there reads as zeros. */
   CompletionStage<Void> read(NodeId member, int segment, long offset, MemorySegment into);
 
-  /** Gives a range back to the disk, sooner or later. */
-  void free(NodeId member, int segment, long offset, long length);
+  /** Gives ranges back to the disk, sooner or later. */
+  void free(NodeId member, int segment, List<BlockFile.Range> ranges);
 
   /** Deletes a segment, sooner or later. */
   void delete(NodeId member, int segment);

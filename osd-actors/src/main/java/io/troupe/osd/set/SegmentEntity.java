@@ -52,6 +52,9 @@ final class SegmentEntity {
   /** What waits in memory holds up each sync of the same disk when it is written at last. */
   private static final long WRITE_OUT_BYTES = 4 << 20;
 
+  /** Smaller writes would wait for the disk longer than it takes to copy them. */
+  private static final int WRITTEN_THROUGH_BYTES = 512 << 10;
+
   private record Forced(Optional<String> failure) implements ReplicaCommand.Local {}
 
   /** What this node has to do with the set. */
@@ -207,6 +210,7 @@ final class SegmentEntity {
       }
       case ReplicaCommand.Local other -> {}
       case ReplicaCommand.Truncate t -> refuse(t);
+      case ReplicaCommand.DeleteFiles d -> refuse(d);
       case ReplicaCommand.Describe d -> refuse(d);
       case ReplicaCommand.FindExtents f when id == NONE ->
           f.replyTo().tell(segments(f.fromObject()));
@@ -317,8 +321,7 @@ final class SegmentEntity {
       if (r.kind() == ObjectRequest.Kind.WRITE) {
         membership.used();
         space.claim(r.lengthBytes());
-        file().write(offset, task.payload().asByteBuffer());
-        writeOut(r.lengthBytes());
+        write(offset, task.payload());
         task.answer().ok(MemorySegment.NULL, incarnation);
       } else {
         try (Arena arena = Arena.ofConfined()) {
@@ -335,13 +338,16 @@ final class SegmentEntity {
     }
   }
 
-  /**
-   * Of the whole segment: a copy is filled in the order of files, not in that of its blocks. What
-   * comes in such amounts is not to push out of memory what clients read.
-   */
-  private void writeOut(int writtenBytes) throws IOException {
-    waitingBytes += writtenBytes;
+  /** What comes in such amounts is not to push out of memory what clients read. */
+  private void write(long offset, MemorySegment bytes) throws IOException {
+    if (bytes.byteSize() >= WRITTEN_THROUGH_BYTES) {
+      file().writeThrough(offset, bytes.asByteBuffer());
+      return;
+    }
+    file().write(offset, bytes.asByteBuffer());
+    waitingBytes += bytes.byteSize();
     if (waitingBytes >= WRITE_OUT_BYTES) {
+      // Of the whole segment: a copy is filled in the order of files, not in that of its blocks.
       waitingBytes = 0;
       file().letGo(0, file().sizeBytes());
     }
@@ -389,6 +395,9 @@ final class SegmentEntity {
   private void free(ReplicaCommand.Free f) {
     try {
       file().punch(f.offset(), f.lengthBytes());
+      for (ReplicaCommand.Free next : f.more()) {
+        file().punch(next.offset(), next.lengthBytes());
+      }
     } catch (IOException e) {
       context.getLog().warn("segment={} event=punch-failed cause=\"{}\"", id, e.getMessage());
     }

@@ -2,6 +2,7 @@ package io.troupe.osd.set;
 
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.MemberStatus;
+import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
@@ -15,6 +16,7 @@ import io.troupe.actors.replica.Synced;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.Transfer;
+import io.troupe.osd.store.BlockFile;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.Registry;
 import io.troupe.sharding.group.Group;
@@ -29,6 +31,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Gatherers;
 
 /** Reaches the other members of a set by the object streams, as clients reach OSDs. */
 final class StreamCopies implements Copies {
@@ -40,6 +43,9 @@ final class StreamCopies implements Copies {
 
   /** A disk may be busy. */
   private static final Duration SYNC_LIMIT = Duration.ofSeconds(20);
+
+  /** Writes to the same segment wait while the member gives them back. */
+  private static final int FREED_AT_ONCE = 256;
 
   /** Stands for the others before anything is known of them: a set has more than one member. */
   private static final List<NodeId> SOMEBODY = List.of(new NodeId(new UUID(0, 1)));
@@ -230,11 +236,20 @@ final class StreamCopies implements Copies {
   }
 
   @Override
-  public void free(NodeId member, int segment, long offset, long length) {
-    entities.tell(
-        OsdId.of(member),
-        new Segment(set, segment).file(),
-        new ReplicaCommand.Free(offset, length));
+  public void free(NodeId member, int segment, List<BlockFile.Range> ranges) {
+    int atOnce = registry.view().protocol() < Protocol.BULK ? 1 : FREED_AT_ONCE;
+    ranges.stream()
+        .map(r -> new ReplicaCommand.Free(r.offset(), r.length()))
+        .gather(Gatherers.windowFixed(atOnce))
+        .forEach(
+            some ->
+                entities.tell(
+                    OsdId.of(member),
+                    new Segment(set, segment).file(),
+                    new ReplicaCommand.Free(
+                        some.getFirst().offset(),
+                        some.getFirst().lengthBytes(),
+                        some.subList(1, some.size()))));
   }
 
   @Override

@@ -13,6 +13,11 @@ public interface BlockFile extends Closeable {
   /** Writes the whole buffer, growing the file where it ends before that. */
   void write(long offset, ByteBuffer from) throws IOException;
 
+  /** The same of much that nobody reads soon: it need take no room in the system's memory. */
+  default void writeThrough(long offset, ByteBuffer from) throws IOException {
+    write(offset, from);
+  }
+
   /** Fills the whole buffer; what lies behind the end of the file reads as zeros. */
   void read(long offset, ByteBuffer into) throws IOException;
 
@@ -72,6 +77,16 @@ public interface BlockFile extends Closeable {
 
   /** Gives a range back to the file system, where that can. It reads as zeros then. */
   void punch(long offset, long length) throws IOException;
+
+  /** Bytes of the file. */
+  record Range(long offset, long length) {}
+
+  /** The same of several: who has to tell others does so once. */
+  default void punch(List<Range> ranges) throws IOException {
+    for (Range r : ranges) {
+      punch(r.offset(), r.length());
+    }
+  }
 
   long sizeBytes() throws IOException;
 }

@@ -110,6 +110,11 @@ public final class FileBlockDisk implements BlockDisk {
     }
 
     @Override
+    public void writeThrough(long offset, ByteBuffer from) throws IOException {
+      file.writeThrough(offset, from);
+    }
+
+    @Override
     public void read(long offset, ByteBuffer into) throws IOException {
       int unused = file.read(offset, into);
       while (into.hasRemaining()) {

@@ -206,6 +206,13 @@ public final class FileObjects {
     return new FileCheck(store, file).from(first);
   }
 
+  /** Deletes other files of the same volume, see {@link Deletions#of}; by any thread. */
+  public CompletionStage<List<Long>> deleteOthers(List<Long> inodes) {
+    return store
+        .delete(inodes.stream().map(inode -> new FileId(file.volume(), inode)).toList())
+        .thenApply(deleted -> deleted.stream().map(FileId::inode).toList());
+  }
+
   FileRecord record() {
     return record;
   }

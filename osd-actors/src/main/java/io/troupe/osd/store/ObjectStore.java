@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -246,6 +247,17 @@ public final class ObjectStore implements AutoCloseable {
    */
   public FileObjects open(FileId file) throws StoreFailure {
     owners.enter(file);
+    return opened(file);
+  }
+
+  /** The same where nobody has it open, and nobody else is to until it is left. */
+  Optional<FileObjects> openAlone(FileId file) throws StoreFailure {
+    return !syncer.isCommitting(file) && owners.enterAlone(file)
+        ? Optional.of(opened(file))
+        : Optional.empty();
+  }
+
+  private FileObjects opened(FileId file) throws StoreFailure {
     try {
       syncer.awaitCommitOf(file);
       blockMaps.drop(file); // the last owner may have left without hearing how its commit ended
@@ -255,6 +267,11 @@ public final class ObjectStore implements AutoCloseable {
       left(file, false);
       throw e;
     }
+  }
+
+  /** See {@link Deletions#of}. */
+  CompletionStage<List<FileId>> delete(List<FileId> unused) {
+    return new Deletions(this, background).of(unused);
   }
 
   /**

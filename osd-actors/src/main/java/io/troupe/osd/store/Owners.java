@@ -3,8 +3,10 @@ package io.troupe.osd.store;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
@@ -13,26 +15,40 @@ final class Owners {
   /** How many a file has; usually one. */
   private final Map<FileId, Integer> open = new HashMap<>();
 
+  /** Those whose owner lets no other one in; under the lock of these. */
+  private final Set<FileId> alone = new HashSet<>();
+
   /** Nobody becomes one any more; under the lock of these. */
   private boolean closing;
 
   /**
    * Somebody becomes one.
    *
-   * @throws StoreFailure EBUSY where the store is being closed
+   * @throws StoreFailure EBUSY where the store is being closed, or the file deleted
    */
   void enter(FileId file) throws StoreFailure {
     synchronized (open) {
       if (closing) {
         throw new StoreFailure(Errno.EBUSY, "the object store is being closed");
       }
+      if (alone.contains(file)) {
+        throw new StoreFailure(Errno.EBUSY, "the file is being deleted");
+      }
       open.merge(file, 1, Integer::sum);
+    }
+  }
+
+  /** Somebody becomes the only one until he leaves; false where there is another, or it closes. */
+  boolean enterAlone(FileId file) {
+    synchronized (open) {
+      return !closing && open.putIfAbsent(file, 1) == null && alone.add(file);
     }
   }
 
   void left(FileId file) {
     synchronized (open) {
       open.computeIfPresent(file, (f, owners) -> owners == 1 ? null : owners - 1);
+      alone.remove(file);
       open.notifyAll();
     }
   }

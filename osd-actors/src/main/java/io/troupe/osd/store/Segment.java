@@ -134,8 +134,12 @@ final class Segment implements AutoCloseable {
     }
   }
 
-  void punch(int firstBlock, int blocks) throws IOException {
-    file.punch(offsetOf(firstBlock), offsetOf(blocks));
+  static BlockFile.Range range(int firstBlock, int blocks) {
+    return new BlockFile.Range(offsetOf(firstBlock), offsetOf(blocks));
+  }
+
+  void punch(List<BlockFile.Range> ranges) throws IOException {
+    file.punch(ranges);
   }
 
   private static long offsetOf(int block) {

@@ -5,12 +5,14 @@ import io.troupe.lsm.disk.NoSpaceException;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -285,27 +287,33 @@ final class Segments implements AutoCloseable {
   }
 
   private void giveBack(Runs blocks) {
-    blocks.forEach(this::punch);
+    Map<Integer, List<BlockFile.Range>> bySegment = new TreeMap<>();
+    blocks.forEach(
+        (location, count) ->
+            bySegment
+                .computeIfAbsent(BlockMap.segmentOf(location), id -> new ArrayList<>())
+                .add(Segment.range(BlockMap.blockOf(location), count)));
+    bySegment.forEach(this::giveBack);
     freed.addAndGet(-blocks.size());
     space.changed();
   }
 
-  private void punch(long location, int blocks) {
-    Segment s = segments.get(BlockMap.segmentOf(location));
+  private void giveBack(int segment, List<BlockFile.Range> ranges) {
+    Segment s = segments.get(segment);
     if (s != null) {
-      s.removed(blocks);
+      ranges.forEach(r -> s.removed((int) (r.length() / BlockMap.BLOCK_BYTES)));
       if (s.isDead()) {
         discard(s);
       } else {
-        punch(s, BlockMap.blockOf(location), blocks);
+        punch(s, ranges);
       }
     }
   }
 
   /** A failure costs space and nothing else. */
-  private static void punch(Segment s, int firstBlock, int blocks) {
+  private static void punch(Segment s, List<BlockFile.Range> ranges) {
     try {
-      s.punch(firstBlock, blocks);
+      s.punch(ranges);
     } catch (IOException e) {
       LOG.warn("segment={} event=punch-failed cause=\"{}\"", s.name(), e.getMessage());
     }
@@ -380,12 +388,14 @@ final class Segments implements AutoCloseable {
   private void punchGaps(Segment s, BitSet live) {
     try {
       int end = (int) Math.ceilDiv(s.sizeBytes(), BlockMap.BLOCK_BYTES);
+      List<BlockFile.Range> gaps = new ArrayList<>();
       for (int b = live.nextClearBit(0); b < end; ) {
         int next = live.nextSetBit(b);
         int stop = next < 0 ? end : next;
-        punch(s, b, stop - b);
+        gaps.add(Segment.range(b, stop - b));
         b = live.nextClearBit(stop);
       }
+      punch(s, gaps);
     } catch (IOException e) {
       LOG.warn("segment={} event=size-unknown cause=\"{}\"", s.name(), e.getMessage());
     }

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * records. What came while the last group was forced is one group: one force, one commit. A file
  * has at most one commit under way, which bounds the queue by the number of replicas alive, and
  * leaves no two changes of one file whose order could matter. A change for which nothing is to be
- * forced goes to the index at once. Thread-safe.
+ * forced goes to the index at once, but for deletions, which come in thousands and for which no
+ * program waits: those that came while others were committed are one commit. Thread-safe.
  */
 final class Syncer {
   /** Changes of one file. */
@@ -51,6 +52,8 @@ final class Syncer {
   private List<Request> waiting = new ArrayList<>();
   private boolean scheduled;
   private boolean closed;
+  private List<Request> deletions = new ArrayList<>();
+  private boolean deleting;
 
   /**
    * @param thread one task after the other; they wait for the disk
@@ -80,6 +83,13 @@ final class Syncer {
     if (underWay.putIfAbsent(change.file(), r.done()) != null) {
       throw new IllegalStateException("a commit of file " + change.file() + " is under way");
     }
+    if (dirtySegments.isEmpty() && change.record().filter(FileRecord::isDeleted).isPresent()) {
+      deletions.add(r);
+      if (!deleting) {
+        commitDeletions();
+      }
+      return r.done();
+    }
     if (dirtySegments.isEmpty()) {
       commitTogether(List.of(r), reclaims);
       return r.done();
@@ -90,6 +100,33 @@ final class Syncer {
       thread.execute(this::syncWaiting);
     }
     return r.done();
+  }
+
+  private synchronized void commitDeletions() {
+    List<Request> group = deletions;
+    deletions = new ArrayList<>();
+    deleting = true;
+    var unused =
+        CompletableFuture.allOf(
+                group.stream().map(Request::done).toArray(CompletableFuture<?>[]::new))
+            .whenComplete((done, failure) -> deletionsEnded());
+    try {
+      commit(group, true);
+    } catch (RuntimeException | Error e) {
+      group.forEach(r -> finish(r, e)); // nobody may wait for ever
+      throw e;
+    }
+  }
+
+  private synchronized void deletionsEnded() {
+    deleting = !deletions.isEmpty();
+    if (deleting) {
+      thread.execute(this::commitDeletions); // this one may be the log's
+    }
+  }
+
+  boolean isCommitting(FileId file) {
+    return underWay.containsKey(file);
   }
 
   /** Whether something that was committed may not be on the disk yet. */

@@ -414,7 +414,7 @@ class CopiedDiskTest {
     }
 
     @Override
-    public void free(NodeId member, int segment, long offset, long length) {
+    public void free(NodeId member, int segment, List<BlockFile.Range> ranges) {
       freed.add(member);
     }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.Synced;
 import io.troupe.actors.stream.ObjectRequest;
@@ -13,12 +14,16 @@ import io.troupe.actors.stream.Responder;
 import io.troupe.osd.replica.ObjectTask;
 import io.troupe.osd.replica.ReplicaEntity;
 import io.troupe.osd.store.SimBlockDisk;
+import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -267,5 +272,20 @@ final class SegmentEntityTest {
 
     assertFailed(first);
     assertFailed(second);
+  }
+
+  @Test
+  void oneMessageGivesSeveralRangesBack() throws IOException {
+    disk.create(2)
+        .write(0, ByteBuffer.wrap("x".repeat(5 * 4096).getBytes(StandardCharsets.US_ASCII)));
+    ActorRef<ReplicaCommand> other = spawn(2);
+    long before = disk.allocatedBlocks();
+
+    other.tell(
+        new ReplicaCommand.Free(0, 4096, List.of(new ReplicaCommand.Free(2 * 4096, 2 * 4096))));
+
+    other.tell(new ReplicaCommand.SyncOf(new OsdId(new UUID(1, 1)), first.ref()));
+    first.receiveMessage(LIMIT); // a refusal, behind that
+    assertThat(disk.allocatedBlocks()).isEqualTo(before - 3);
   }
 }

@@ -834,8 +834,8 @@ final class SetMembersTest {
     }
 
     @Override
-    public void free(NodeId node, int segment, long at, long length) {
-      var unused = at(node, segment, f -> f.punch(at, length));
+    public void free(NodeId node, int segment, List<BlockFile.Range> ranges) {
+      var unused = at(node, segment, f -> f.punch(ranges));
     }
 
     @Override

@@ -959,8 +959,8 @@ class SetSimTest {
       }
 
       @Override
-      public void free(NodeId member, int segment, long offset, long length) {
-        var unused = at(member, segment, f -> f.punch(offset, length));
+      public void free(NodeId member, int segment, List<BlockFile.Range> ranges) {
+        var unused = at(member, segment, f -> f.punch(ranges));
       }
 
       @Override

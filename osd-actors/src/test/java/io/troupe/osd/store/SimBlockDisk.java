@@ -104,7 +104,7 @@ public final class SimBlockDisk implements BlockDisk {
     dead = true;
   }
 
-  synchronized long allocatedBlocks() {
+  public synchronized long allocatedBlocks() {
     return files.values().stream().mapToLong(c -> c.allocated.cardinality()).sum();
   }
 

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
 /**
@@ -206,6 +207,10 @@ public final class SimStore {
 
   public FileObjects open(FileId file) throws StoreFailure {
     return store.open(file);
+  }
+
+  CompletionStage<List<FileId>> delete(List<FileId> unused) {
+    return store.delete(unused);
   }
 
   Optional<Long> contentBytes() {

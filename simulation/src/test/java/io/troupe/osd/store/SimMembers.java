@@ -254,13 +254,13 @@ final class SimMembers implements Copies {
   }
 
   @Override
-  public void free(NodeId member, int segment, long offset, long length) {
+  public void free(NodeId member, int segment, List<BlockFile.Range> ranges) {
     var unused =
         ask(
             member,
             m -> {
               if (m.disk.list().contains(segment)) {
-                m.disk.open(segment).punch(offset, length);
+                m.disk.open(segment).punch(ranges);
               }
               return true;
             });

@@ -12,6 +12,14 @@ public interface DiskFile extends Closeable {
   /** Writes all of the buffer at an offset, growing the file when it ends there. */
   void write(long offset, ByteBuffer source) throws IOException;
 
+  /**
+   * As {@link #write}, past the system's memory where that can be: for large pieces in whole,
+   * aligned pages that nobody reads soon. It waits for the disk, and takes little of a processor.
+   */
+  default void writeThrough(long offset, ByteBuffer source) throws IOException {
+    write(offset, source);
+  }
+
   /** Reads until the buffer is full or the file ends. Returns how many bytes were read. */
   int read(long offset, ByteBuffer target) throws IOException;
 

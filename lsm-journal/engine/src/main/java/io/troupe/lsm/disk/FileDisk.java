@@ -2,6 +2,7 @@ package io.troupe.lsm.disk;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileStore;
@@ -54,7 +55,8 @@ public final class FileDisk implements Disk {
               directory.resolve(name),
               StandardOpenOption.CREATE_NEW,
               StandardOpenOption.READ,
-              StandardOpenOption.WRITE));
+              StandardOpenOption.WRITE),
+          true);
     } catch (IOException e) {
       throw NoSpaceException.translated(name, e);
     }
@@ -67,7 +69,8 @@ public final class FileDisk implements Disk {
         readOnly
             ? FileChannel.open(directory.resolve(name), StandardOpenOption.READ)
             : FileChannel.open(
-                directory.resolve(name), StandardOpenOption.READ, StandardOpenOption.WRITE));
+                directory.resolve(name), StandardOpenOption.READ, StandardOpenOption.WRITE),
+        !readOnly);
   }
 
   @Override
@@ -195,7 +198,7 @@ public final class FileDisk implements Disk {
     return total;
   }
 
-  private record ChannelFile(Path path, FileChannel channel) implements DiskFile {
+  private record ChannelFile(Path path, FileChannel channel, boolean mayWrite) implements DiskFile {
 
     private String name() {
       return String.valueOf(path.getFileName());
@@ -210,6 +213,18 @@ public final class FileDisk implements Disk {
         }
       } catch (IOException e) {
         throw NoSpaceException.translated(name(), e);
+      }
+    }
+
+    /** Where that fails the usual way tells why. */
+    @Override
+    public void writeThrough(long offset, ByteBuffer source) throws IOException {
+      if (mayWrite
+          && channel.isOpen()
+          && FileRange.writeDirectly(path, offset, MemorySegment.ofBuffer(source))) {
+        source.position(source.limit());
+      } else {
+        write(offset, source);
       }
     }
 

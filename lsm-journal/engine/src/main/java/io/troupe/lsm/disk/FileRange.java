@@ -7,8 +7,10 @@ import static java.lang.foreign.ValueLayout.JAVA_LONG;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
+import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.nio.file.Path;
+import java.util.OptionalInt;
 
 /**
  * What Linux can do with a range of a file and Java cannot.
@@ -21,6 +23,15 @@ import java.nio.file.Path;
 final class FileRange {
   private static final int O_WRONLY = 1;
   private static final int O_CLOEXEC = 02000000;
+
+  /** Each kind of processor has its own number for it. */
+  private static final OptionalInt O_DIRECT =
+      switch (System.getProperty("os.arch")) {
+        case "amd64" -> OptionalInt.of(040000);
+        case "aarch64" -> OptionalInt.of(0200000);
+        default -> OptionalInt.empty();
+      };
+
   private static final int KEEP_SIZE_AND_PUNCH_HOLE = 1 | 2;
   private static final int SYNC_FILE_RANGE_WRITE = 2;
   private static final int POSIX_FADV_DONTNEED = 4;
@@ -42,6 +53,8 @@ final class FileRange {
       handle(
           "posix_fadvise",
           FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT));
+  private static final MethodHandle PWRITE =
+      handle("pwrite", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_LONG, JAVA_LONG));
   private static final MethodHandle CLOSE =
       handle("close", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
 
@@ -88,9 +101,30 @@ final class FileRange {
         file, fd -> (int) POSIX_FADVISE.invokeExact(fd, offset, length, POSIX_FADV_DONTNEED));
   }
 
+  /**
+   * Hands bytes to the disk itself, and waits for it; a sync still has to follow.
+   *
+   * @return false where the file system cannot, where memory or range are not aligned as the disk
+   *     wants them, or where it failed: some of it may be written then
+   */
+  static boolean writeDirectly(Path file, long offset, MemorySegment bytes) {
+    long length = bytes.byteSize();
+    return O_DIRECT.isPresent()
+        && bytes.isNative()
+        && call(
+            file,
+            O_DIRECT.getAsInt(),
+            fd -> (long) PWRITE.invokeExact(fd, bytes, length, offset) == length ? 0 : -1);
+  }
+
   private static boolean call(Path file, Call call) {
+    return call(file, 0, call);
+  }
+
+  private static boolean call(Path file, int flags, Call call) {
     try (Arena arena = Arena.ofConfined()) {
-      int fd = (int) OPEN.invokeExact(arena.allocateFrom(file.toString()), O_WRONLY | O_CLOEXEC);
+      int fd =
+          (int) OPEN.invokeExact(arena.allocateFrom(file.toString()), O_WRONLY | O_CLOEXEC | flags);
       if (fd < 0) {
         return false;
       }

@@ -1,0 +1,143 @@
+package io.troupe.osd.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.lsm.Durability;
+import io.troupe.lsm.StoreException;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Many files are deleted at once, without entities. */
+final class DeletionsTest {
+  private static final VolumeId VOLUME = new VolumeId(new UUID(7, 8));
+  private static final List<FileId> FILES =
+      LongStream.range(2, 22).mapToObj(inode -> new FileId(VOLUME, inode)).toList();
+  private static final FileId FIRST = FILES.getFirst();
+  private static final List<FileId> OTHERS = FILES.subList(1, FILES.size());
+
+  private final SimStore store = SimStore.later(1, 0, 0, 1 << 20);
+
+  DeletionsTest() throws IOException {}
+
+  @BeforeEach
+  void writeAll() throws StoreFailure {
+    store.hold(false); // an open waits for the note of a new inode number
+    store.open(FILES.getLast()).leave();
+    store.hold(true);
+    for (FileId file : FILES) {
+      write(file, 1);
+    }
+  }
+
+  private void write(FileId file, int objects) throws StoreFailure {
+    FileObjects f = store.open(file);
+    for (int object = 0; object < objects; object++) {
+      f.write(object, 0, MemorySegment.ofArray(new byte[] {1, 2, 3}));
+    }
+    done(f.sync(Durability.SYNC));
+    f.committed();
+    f.leave();
+  }
+
+  private <T> T done(CompletionStage<T> stage) {
+    while (store.runSync() || store.commit() || store.runBackground()) {}
+    CompletableFuture<T> future = stage.toCompletableFuture();
+    assertThat(future).isCompleted();
+    return future.join();
+  }
+
+  private boolean isDeleted(FileId file) throws StoreFailure {
+    FileObjects f = store.open(file);
+    f.leave();
+    return f.isDeleted();
+  }
+
+  @Test
+  void allGoInTwoCommitsWithTheirBlocks() throws IOException, StoreFailure {
+    int before = store.commits();
+
+    assertThat(done(store.delete(FILES))).isEqualTo(FILES);
+
+    assertThat(store.commits() - before).isEqualTo(2);
+    assertThat(store.allocatedBlocks()).isZero();
+    store.losePower();
+    store.hold(false);
+    assertThat(store.objectsInIndex()).isZero();
+    for (FileId file : FILES) {
+      assertThat(isDeleted(file)).isTrue();
+    }
+    assertThat(done(store.delete(FILES))).as("asked again").isEqualTo(FILES);
+  }
+
+  @Test
+  void oneThatIsOpenIsLeftToItsOwner() throws StoreFailure {
+    FileObjects open = store.open(FIRST);
+
+    assertThat(done(store.delete(FILES))).isEqualTo(OTHERS);
+
+    open.leave();
+    assertThat(isDeleted(FIRST)).isFalse();
+  }
+
+  @Test
+  void oneThatMovesIsLeftToItsEntity() throws StoreFailure {
+    FileObjects moving = store.open(FIRST);
+    done(moving.reside(new Residence.Goes(1, new OsdId(new UUID(2, 2)))));
+    moving.committed();
+    moving.leave();
+
+    assertThat(done(store.delete(FILES))).isEqualTo(OTHERS);
+
+    assertThat(store.toBeCleared()).containsExactly(FIRST);
+    assertThat(isDeleted(FIRST)).isFalse();
+  }
+
+  @Test
+  void nobodyOpensOneWhileItIsDeleted() throws StoreFailure {
+    CompletionStage<List<FileId>> deleted = store.delete(FILES);
+
+    assertThatThrownBy(() -> store.open(FIRST))
+        .isInstanceOfSatisfying(
+            StoreFailure.class, e -> assertThat(e.errno()).isEqualTo(Errno.EBUSY));
+
+    done(deleted);
+    assertThat(isDeleted(FIRST)).isTrue();
+  }
+
+  @Test
+  void theRestOfALargeOneIsClearedLater() throws StoreFailure {
+    write(FIRST, 10);
+
+    assertThat(done(store.delete(FILES))).isEqualTo(FILES);
+
+    assertThat(store.toBeCleared()).containsExactly(FIRST);
+  }
+
+  @Test
+  void aCommitThatFailsTakesNothingAndHoldsUpNobody() throws IOException, StoreFailure {
+    CompletionStage<List<FileId>> deleted = store.delete(FILES);
+
+    store.failHeld(StoreException.Kind.OVERLOADED);
+
+    assertThat(done(deleted)).isEqualTo(OTHERS);
+    assertThat(store.allocatedBlocks()).isOne();
+    store.refuse(Optional.of(StoreException.Kind.OVERLOADED));
+    assertThat(done(store.delete(List.of(FIRST)))).isEmpty();
+    store.refuse(Optional.empty());
+    assertThat(isDeleted(FIRST)).isFalse();
+    assertThat(store.stop()).as("no write is taken for lost").isTrue();
+  }
+}
