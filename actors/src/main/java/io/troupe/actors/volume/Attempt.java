@@ -14,8 +14,8 @@ import java.util.Optional;
  *     for it; 0 where it does not say
  * @param untilMicros after which nobody waits for it, so that it must not be carried out any more:
  *     microseconds since 1970, by the clock of the MRC; 0 where it does not say
- * @param durability of the volume, as far as the client has heard: with {@link
- *     MetadataDurability#ALWAYS} it asks for no sync later; empty where it does not say
+ * @param durability of the volume, as far as the client has heard: only with {@link
+ *     MetadataDurability#INTERVAL} may the answer come before the disk has the change
  */
 public record Attempt(
     OperationId operation,
@@ -23,7 +23,7 @@ public record Attempt(
     @Added long incarnation,
     @Added long untilMicros,
     @Added Optional<MetadataDurability> durability) {
-  /** Of a client that takes the durability for what it was when it began. */
+  /** Of a client that does not say by which durability it goes. */
   public Attempt(OperationId operation, boolean again, long incarnation, long untilMicros) {
     this(operation, again, incarnation, untilMicros, Optional.empty());
   }

@@ -12,8 +12,6 @@ import java.util.Optional;
  * @param durability empty where each node and client goes by its own {@code troupe.mrc.durability}:
  *     in volumes of earlier versions, and until the DIR has decided for a new one
  * @param replicas how many OSDs have each object of a new file
- * @param wasAlways whether clients may have learnt of {@link MetadataDurability#ALWAYS} before the
- *     durability was changed: those of earlier versions go by that for as long as they run
  */
 public record VolumePolicy(
     StripingPolicy striping,
@@ -21,21 +19,9 @@ public record VolumePolicy(
     int rootUid,
     int rootGid,
     @Added Optional<MetadataDurability> durability,
-    @Added int replicas,
-    @Added boolean wasAlways) {
+    @Added int replicas) {
   public VolumePolicy {
     replicas = Math.max(1, replicas);
-  }
-
-  /** Of a new volume. */
-  public VolumePolicy(
-      StripingPolicy striping,
-      int rootMode,
-      int rootUid,
-      int rootGid,
-      Optional<MetadataDurability> durability,
-      int replicas) {
-    this(striping, rootMode, rootUid, rootGid, durability, replicas, false);
   }
 
   /** One copy of everything. */
@@ -55,25 +41,11 @@ public record VolumePolicy(
 
   public VolumePolicy with(MetadataDurability newDurability) {
     return new VolumePolicy(
-        striping, rootMode, rootUid, rootGid, Optional.of(newDurability), replicas, wasAlways);
-  }
-
-  /** The same as {@link #with} of a volume that is in use. */
-  public VolumePolicy changedTo(MetadataDurability newDurability) {
-    boolean mayHaveBeenAlways =
-        wasAlways || !durability.equals(Optional.of(MetadataDurability.INTERVAL));
-    return new VolumePolicy(
-        striping,
-        rootMode,
-        rootUid,
-        rootGid,
-        Optional.of(newDurability),
-        replicas,
-        mayHaveBeenAlways);
+        striping, rootMode, rootUid, rootGid, Optional.of(newDurability), replicas);
   }
 
   /** The same with so many copies of new files' objects. */
   public VolumePolicy withReplicas(int copies) {
-    return new VolumePolicy(striping, rootMode, rootUid, rootGid, durability, copies, wasAlways);
+    return new VolumePolicy(striping, rootMode, rootUid, rootGid, durability, copies);
   }
 }

@@ -79,7 +79,7 @@ public final class Flush {
 
   /** A regular file that this client did not have open. */
   public OpenInode opened(FileId file, FileDescription d) {
-    return new OpenInode(file, d, leftovers, mrc.durability(), rules);
+    return new OpenInode(file, d, leftovers, mrc::syncsLater, rules);
   }
 
   public CompletionStage<Result<Done>> of(OpenInode open, Flushing how) {

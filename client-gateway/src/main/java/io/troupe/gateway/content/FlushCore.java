@@ -7,8 +7,6 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.Synced;
-import io.troupe.actors.volume.MetadataDurability;
-import io.troupe.gateway.ports.KnownDurability;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -17,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -65,7 +64,7 @@ final class FlushCore {
   private final FileId file;
   private final KnownContent content;
   private final Leftovers leftovers;
-  private final KnownDurability durability;
+  private final BooleanSupplier syncsLater;
   private final Rules rules;
 
   /** The first one is under way. */
@@ -88,18 +87,18 @@ final class FlushCore {
    * Makes one.
    *
    * @param leftovers of closes of this client
-   * @param durability says whether closes wait for disks
+   * @param syncsLater whether closes do not wait for disks now
    */
   FlushCore(
       FileId file,
       KnownContent content,
       Leftovers leftovers,
-      KnownDurability durability,
+      BooleanSupplier syncsLater,
       Rules rules) {
     this.file = file;
     this.content = content;
     this.leftovers = leftovers;
-    this.durability = durability;
+    this.syncsLater = syncsLater;
     this.rules = rules;
   }
 
@@ -167,7 +166,7 @@ final class FlushCore {
   private void ask(Flushing how, List<FlushStep> steps) {
     boolean forOthers = asksForOthers(how);
     if (how.syncsBytes()) {
-      boolean soon = how != Flushing.FSYNC && durability.now() == MetadataDurability.INTERVAL;
+      boolean soon = !forOthers && syncsLater.getAsBoolean();
       content.takeUnsynced().forEach((osd, mine) -> ask(osd, Optional.of(mine), soon, steps));
     }
     if (forOthers) {
@@ -183,11 +182,12 @@ final class FlushCore {
   }
 
   /**
-   * Where closes do not wait for disks, anybody may have written to the file and closed it, and
-   * left that to its OSDs: all of them are asked. How far it reaches the MRC may know better.
+   * Anybody may have written to the file and closed it, and left that to its OSDs, by a durability
+   * of which this client has not heard: all of them are asked. How far it reaches the MRC may know
+   * better.
    */
-  private boolean asksForOthers(Flushing how) {
-    return how == Flushing.FSYNC && durability.mayLag();
+  private static boolean asksForOthers(Flushing how) {
+    return how == Flushing.FSYNC;
   }
 
   private void askOthers(List<FlushStep> steps) {

@@ -2,9 +2,9 @@ package io.troupe.gateway.content;
 
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.FileDescription;
-import io.troupe.gateway.ports.KnownDurability;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A file that this client has open, by however many handles. Thread-safe. */
@@ -27,11 +27,11 @@ public final class OpenInode {
       FileId file,
       FileDescription d,
       Leftovers leftovers,
-      KnownDurability durability,
+      BooleanSupplier syncsLater,
       Rules rules) {
     this.file = file;
     this.content = new KnownContent(d, rules);
-    this.flushes = new FlushCore(file, content, leftovers, durability, rules);
+    this.flushes = new FlushCore(file, content, leftovers, syncsLater, rules);
   }
 
   public FileId file() {

@@ -209,9 +209,11 @@ record ContentCalls(
   /**
    * Whether some file may have writes that are on no disk yet; to be asked first, since it is
    * quick.
+   *
+   * @param orOpen not only what closes have left behind
    */
-  boolean mayHaveUnsynced() {
-    return flush.hasLeft() || files.all().stream().anyMatch(open -> !open.isClean());
+  boolean mayHaveUnsynced(boolean orOpen) {
+    return flush.hasLeft() || (orOpen && files.all().stream().anyMatch(open -> !open.isClean()));
   }
 
   /**

@@ -327,7 +327,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     Supplier<CompletionStage<Result<Done>>> rename =
         () ->
             once(parent, r -> new VolumeCommand.Rename(parent, name, newParent, newName, mode, r));
-    return mrc.syncsLater() && mode.mayReplace() && calls.mayHaveUnsynced()
+    return mode.mayReplace() && calls.mayHaveUnsynced(mrc.syncsLater())
         ? replaced(parent, name, newParent, newName)
             .thenCompose(
                 synced ->

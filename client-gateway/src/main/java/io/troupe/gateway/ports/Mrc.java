@@ -23,6 +23,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,7 +40,7 @@ public final class Mrc {
 
   private final ClusterPort cluster;
   private final Retry retry;
-  private final KnownDurability durability;
+  private final Supplier<MetadataDurability> durability;
   private final ChangeIds changes;
   private final ServingVolumes serving;
   private final Optional<RelaxedReads> relaxed;
@@ -47,7 +48,7 @@ public final class Mrc {
   private Mrc(
       ClusterPort cluster,
       Retry retry,
-      KnownDurability durability,
+      Supplier<MetadataDurability> durability,
       ChangeIds changes,
       ServingVolumes serving,
       Optional<RelaxedReads> relaxed) {
@@ -69,7 +70,7 @@ public final class Mrc {
     this(
         cluster,
         retry,
-        KnownDurability.of(() -> durability),
+        () -> durability,
         new ChangeIds(UUID.randomUUID()),
         new ServingVolumes(cluster, retry.timer()),
         Optional.empty());
@@ -85,7 +86,7 @@ public final class Mrc {
     return new Mrc(
         cluster,
         retry,
-        KnownDurability.of(() -> durability),
+        () -> durability,
         new ChangeIds(UUID.randomUUID()),
         new ServingVolumes(cluster, retry.timer()),
         Optional.of(
@@ -95,22 +96,21 @@ public final class Mrc {
 
   /** The same client with a volume whose durability stays as it is. */
   public Mrc with(MetadataDurability ofVolume) {
-    return with(KnownDurability.of(() -> ofVolume));
+    return with(() -> ofVolume);
   }
 
   /** The same client with that volume, whose durability is what the directory says. */
   public Mrc of(VolumeId volume) {
     return with(
-        KnownDurability.of(
-            () ->
-                cluster
-                    .view()
-                    .volume(volume)
-                    .flatMap(v -> v.policy().durability())
-                    .orElseGet(durability::now)));
+        () ->
+            cluster
+                .view()
+                .volume(volume)
+                .flatMap(v -> v.policy().durability())
+                .orElseGet(durability));
   }
 
-  private Mrc with(KnownDurability ofVolume) {
+  private Mrc with(Supplier<MetadataDurability> ofVolume) {
     return new Mrc(cluster, retry, ofVolume, changes, serving, relaxed);
   }
 
@@ -132,20 +132,17 @@ public final class Mrc {
     return relaxed.isPresent();
   }
 
-  public KnownDurability durability() {
-    return durability;
-  }
-
-  /** Whether something that nobody asked to be synced may not be on the disk yet. */
+  /** Whether it suffices now that the disk has soon what nobody asked to be synced. */
   public boolean syncsLater() {
-    return durability.mayLag();
+    return durability.get() == MetadataDurability.INTERVAL;
   }
 
-  /** All that a partition has acknowledged is on the disk then. */
+  /**
+   * All that a partition has acknowledged is on the disk then. It is asked whatever the durability
+   * is said to be: that may just have changed.
+   */
   public CompletionStage<Result<Done>> sync(PartitionId partition) {
-    return syncsLater()
-        ? ask(partition, VolumeCommand.Sync::new)
-        : CompletableFuture.completedFuture(Result.ok(Done.DONE));
+    return ask(partition, VolumeCommand.Sync::new);
   }
 
   /** For what does no harm when it is carried out twice. */
@@ -247,7 +244,7 @@ public final class Mrc {
                     asked.getAndSet(true),
                     s.incarnation(),
                     s.micros(until),
-                    Optional.of(durability.now())));
+                    Optional.of(durability.get())));
     return retry
         .whileUnanswered(
             () -> {

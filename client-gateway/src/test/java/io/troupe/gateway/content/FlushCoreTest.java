@@ -15,8 +15,6 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.Synced;
 import io.troupe.actors.volume.FileDescription;
-import io.troupe.actors.volume.MetadataDurability;
-import io.troupe.gateway.ports.KnownDurability;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -38,15 +36,14 @@ final class FlushCoreTest {
                       1, List.of(new ReplicaLocation(new StripingPolicy(4096, 1), List.of(OSD))))),
               Optional.empty()),
           Rules.ALL);
-  private MetadataDurability durability = MetadataDurability.ALWAYS;
+  private boolean isInterval;
   private FlushCore core = core(false);
   private final List<String> answers = new ArrayList<>();
 
   private FlushCore core(boolean syncsLater) {
     FileId file = new FileId(new VolumeId(new UUID(0, 1)), 9);
-    durability = syncsLater ? MetadataDurability.INTERVAL : MetadataDurability.ALWAYS;
-    return new FlushCore(
-        file, content, new Leftovers(), KnownDurability.of(() -> durability), Rules.ALL);
+    isInterval = syncsLater;
+    return new FlushCore(file, content, new Leftovers(), () -> isInterval, Rules.ALL);
   }
 
   private List<FlushStep> flush(String who, Flushing how) {
@@ -85,17 +82,23 @@ final class FlushCoreTest {
 
   @Test
   void aFileThatIsOpenGoesByAChangeOfTheDurability() {
-    durability = MetadataDurability.INTERVAL;
+    isInterval = true;
     write();
     assertThat(flush("relaxed", Flushing.CLOSE)).containsExactly(new FlushStep.Sync(OSD, true));
     core.synced(OSD, Result.ok(new Synced(5, 1)));
 
-    durability = MetadataDurability.ALWAYS;
+    isInterval = false;
     write();
     assertThat(flush("strict", Flushing.CLOSE)).containsExactly(new FlushStep.Sync(OSD, false));
-    core.synced(OSD, Result.ok(new Synced(5, 1)));
+  }
 
-    assertThat(flush("of what was before", Flushing.FSYNC)).contains(new FlushStep.SyncMetadata());
+  /** They may have heard of another durability. */
+  @Test
+  void anFsyncAsksForWhatOthersHaveClosedThoughOwnClosesWait() {
+    content.reaches(new Attributes(9, 0100644, 1, 0, 0, 0, 100, 0, TIME, TIME, TIME));
+
+    assertThat(flush("fsync", Flushing.FSYNC))
+        .containsExactly(new FlushStep.Sync(OSD, false), new FlushStep.SyncMetadata());
   }
 
   @Test
@@ -111,6 +114,11 @@ final class FlushCoreTest {
     assertThat(answers).containsExactly("first");
 
     carryOut(core.synced(OSD, Result.ok(new Synced(5, 1))));
+    assertThat(answers).containsExactly("first", "close");
+
+    carryOut(core.metadataSynced(Result.ok(Done.DONE)));
+    carryOut(
+        core.attributes(Result.ok(new Attributes(9, 0100644, 1, 0, 0, 0, 0, 0, TIME, TIME, TIME))));
     assertThat(answers).containsExactly("first", "close", "fsync", "another close");
   }
 

@@ -529,14 +529,16 @@ final class FlushTest {
     assertThat(osds.synced).hasExactlyElementsOfTypes(VolumeCommand.Sync.class);
   }
 
+  /** The durability may just have changed. */
   @Test
-  void whereEachChangeIsOnTheDiskAnFsyncAsksNothingMore() {
+  void whereEachChangeIsSaidToBeOnTheDiskAnFsyncAsksAllTheSame() {
     assertDone(flush.of(open, Flushing.FSYNC));
     osds.answers.put(ONE, Result.ok(new Synced(5, BOOT)));
     assertDone(written(100));
     assertDone(flush.of(open, Flushing.FSYNC));
 
     assertThat(osds.reports).hasSize(1);
-    assertThat(osds.synced).isEmpty();
+    assertThat(osds.synced)
+        .hasExactlyElementsOfTypes(VolumeCommand.Sync.class, VolumeCommand.Sync.class);
   }
 }

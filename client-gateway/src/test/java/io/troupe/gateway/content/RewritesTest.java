@@ -16,12 +16,10 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.Transfer;
 import io.troupe.actors.volume.FileDescription;
-import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.gateway.io.BoundedIo;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.Timer;
-import io.troupe.gateway.ports.KnownDurability;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;
@@ -80,7 +78,7 @@ final class RewritesTest {
                     1, List.of(new ReplicaLocation(new StripingPolicy(LENGTH, 1), List.of(OSD))))),
             Optional.empty()),
         new Leftovers(),
-        KnownDurability.of(() -> MetadataDurability.ALWAYS),
+        () -> false,
         Rules.ALL);
   }
 

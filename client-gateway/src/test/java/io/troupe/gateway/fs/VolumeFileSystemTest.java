@@ -459,12 +459,12 @@ final class VolumeFileSystemTest {
   }
 
   @Test
-  void directoriesAreSyncedWhereTheMrcDoesNotByItself() {
+  void directoriesAreSyncedWhateverTheDurabilityIsSaidToBe() {
     of(fs.fsyncDirectory(1)).orThrow();
-    assertThat(cluster.asked).isEmpty();
-
     of(fileSystem(MetadataDurability.INTERVAL).fsyncDirectory(1)).orThrow();
-    assertThat(cluster.asked).hasExactlyElementsOfTypes(VolumeCommand.Sync.class);
+
+    assertThat(cluster.asked)
+        .hasExactlyElementsOfTypes(VolumeCommand.Sync.class, VolumeCommand.Sync.class);
   }
 
   @Test

@@ -263,7 +263,7 @@ final class MrcTest {
   void eachChangeSaysByWhichDurabilityItsClientGoes() {
     Mrc ofVolume = mrc.of(PARTITION.volume());
     answers(Result.ok(Done.DONE));
-    List<Boolean> asksForSyncs = new ArrayList<>();
+    List<Boolean> syncsLater = new ArrayList<>();
 
     for (MetadataDurability said :
         List.of(
@@ -271,7 +271,7 @@ final class MrcTest {
       directorySays(said);
       assertThat(ofVolume.<Done>once(PARTITION, r -> new VolumeCommand.Unlink(1, Name.of("a"), r)))
           .isCompleted();
-      asksForSyncs.add(ofVolume.syncsLater());
+      syncsLater.add(ofVolume.syncsLater());
     }
 
     assertThat(attempts())
@@ -280,6 +280,6 @@ final class MrcTest {
             Optional.of(MetadataDurability.ALWAYS),
             Optional.of(MetadataDurability.INTERVAL),
             Optional.of(MetadataDurability.ALWAYS));
-    assertThat(asksForSyncs).containsExactly(false, true, true);
+    assertThat(syncsLater).containsExactly(false, true, false);
   }
 }

@@ -3,6 +3,7 @@ package io.troupe.mrc.volume;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.pekko.RecordChange;
 import io.troupe.mrc.namespace.NamespaceChange;
@@ -128,8 +129,9 @@ final class Batches {
     this.damage = new Damage(partition);
   }
 
-  DiskLag lag() {
-    return lag;
+  /** From the next batch on. */
+  void goBy(MetadataDurability durability) {
+    lag.goBy(durability);
   }
 
   boolean isIdle() {

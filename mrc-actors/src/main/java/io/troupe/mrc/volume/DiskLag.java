@@ -3,10 +3,10 @@ package io.troupe.mrc.volume;
 import io.troupe.actors.id.Epoch;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.MetadataDurability;
-import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.pekko.RecordChange;
 import io.troupe.mrc.namespace.NamespaceChange;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * How far the disk may be behind what a partition has acknowledged: which batches wait for it.
@@ -20,10 +20,10 @@ final class DiskLag {
   /** From the next one on. */
   private MetadataDurability wanted;
 
-  /** See {@link VolumePolicy#wasAlways}. */
-  private boolean wasAlways;
-
-  /** Something that was committed may not be on the disk. An earlier entity may have left it. */
+  /**
+   * Something that was committed may not be on the disk; the first batch syncs what earlier
+   * entities left.
+   */
   private boolean behind;
 
   /** Inode numbers that an earlier entity may have given away, and lost, are passed over. */
@@ -35,21 +35,19 @@ final class DiskLag {
   DiskLag(MetadataDurability durability) {
     this.durability = durability;
     this.wanted = durability;
-    this.behind = durability == MetadataDurability.INTERVAL;
   }
 
   /** What the directory says of the volume now. */
-  void goBy(VolumePolicy policy) {
-    wanted = policy.durability().orElse(wanted);
-    wasAlways = policy.wasAlways();
+  void goBy(MetadataDurability ofVolume) {
+    wanted = ofVolume;
   }
 
   /**
-   * Whether its client takes a change for durable when it is answered, and asks for no sync later.
-   * It may hear of another durability earlier or later than this node does.
+   * Whether its client may take a change for durable when it is answered: it may hear of another
+   * durability earlier or later than this node does, and one of an earlier version never.
    */
-  boolean isReliedOn(Attempt attempt) {
-    return attempt.durability().map(d -> d == MetadataDurability.ALWAYS).orElse(wasAlways);
+  static boolean isReliedOn(Attempt attempt) {
+    return !attempt.durability().equals(Optional.of(MetadataDurability.INTERVAL));
   }
 
   /**

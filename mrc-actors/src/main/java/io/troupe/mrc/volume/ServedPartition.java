@@ -237,7 +237,7 @@ final class ServedPartition {
       case VolumeCommand.Change c -> {
         if (!neighbours.joins(c, attempt)) {
           QueuedChange<?> operation = changes.operation(c, Optional.of(attempt));
-          change(batches.lag().isReliedOn(attempt) ? operation.synced() : operation);
+          change(DiskLag.isReliedOn(attempt) ? operation.synced() : operation);
         }
       }
       case VolumeCommand.OpenFile c -> opens.open(c, Optional.of(attempt));

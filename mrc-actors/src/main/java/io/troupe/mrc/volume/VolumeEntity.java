@@ -347,7 +347,8 @@ public final class VolumeEntity {
     Registry.get(context.getSystem())
         .view()
         .volume(partition.volume())
-        .ifPresent(v -> batches.lag().goBy(v.policy()));
+        .flatMap(v -> v.policy().durability())
+        .ifPresent(batches::goBy);
   }
 
   /** When nothing waits any more. What is open clients tell the next one. */

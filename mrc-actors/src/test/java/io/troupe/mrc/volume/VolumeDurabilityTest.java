@@ -271,13 +271,12 @@ final class VolumeDurabilityTest {
   void aVolumeInUseIsMadeStricter() {
     serve(MetadataDurability.INTERVAL);
     long file = volume.file("f");
-    assertThat(syncsOfAChange(file, Optional.empty())).isZero();
+    assertThat(syncsOfAChange(file, Optional.of(MetadataDurability.INTERVAL))).isZero();
     assertThat(syncsOfAChange(file, Optional.of(MetadataDurability.ALWAYS)))
         .as("of a client that hears of it first")
         .isOne();
 
-    directorySays(
-        ServedVolume.POLICY.with(MetadataDurability.INTERVAL).changedTo(MetadataDurability.ALWAYS));
+    directorySays(ServedVolume.POLICY.with(MetadataDurability.ALWAYS));
     volume.file("g");
 
     assertThat(syncsOfAChange(file, Optional.of(MetadataDurability.INTERVAL)))
@@ -290,8 +289,7 @@ final class VolumeDurabilityTest {
     serve(MetadataDurability.ALWAYS);
     long file = volume.file("f");
 
-    directorySays(
-        ServedVolume.POLICY.with(MetadataDurability.ALWAYS).changedTo(MetadataDurability.INTERVAL));
+    directorySays(ServedVolume.POLICY.with(MetadataDurability.INTERVAL));
 
     Optional<MetadataDurability> knows = Optional.of(MetadataDurability.INTERVAL);
     assertThat(syncsOfAChange(file, knows)).as("notes that numbers may be lost").isOne();

@@ -3,6 +3,7 @@ package io.troupe.node.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Done;
+import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
@@ -47,6 +48,9 @@ final class MovedFileTest {
           TroupeVolume volume = troupe.openVolume("plain").toCompletableFuture().join()) {
         SyncedWrites application = new SyncedWrites(volume);
         application.await(40);
+        cluster.verb("has durability always", "chvol", "plain", "--durability", "always");
+        assertThat(troupe.volumes().toCompletableFuture().join().getFirst().policy().durability())
+            .contains(MetadataDurability.ALWAYS);
 
         setReplicas(volume, 3);
         newFilesHaveCopies(troupe, volume);
@@ -60,6 +64,7 @@ final class MovedFileTest {
         application.await(20);
 
         application.check();
+        assertThat(application.failures()).as("told on the way").isEmpty();
       }
     }
   }

@@ -134,7 +134,7 @@ public record DirectoryState(
     return Result.ok(
         found
             .filter(v -> !v.policy().durability().equals(Optional.of(durability)))
-            .map(v -> with(v.with(v.policy().changedTo(durability)))));
+            .map(v -> with(v.with(v.policy().with(durability)))));
   }
 
   DirectoryState without(VolumeRecord volume) {

@@ -408,7 +408,6 @@ final class DirectoryCoreTest {
 
     VolumePolicy policy = state.volume(ID).orElseThrow().policy();
     assertThat(policy.durability()).contains(MetadataDurability.INTERVAL);
-    assertThat(policy.wasAlways()).isTrue();
     assertThat(state.changed("v", MetadataDurability.INTERVAL).orThrow()).isEmpty();
     assertThat(errno(state.changed("w", MetadataDurability.ALWAYS))).isEqualTo(Errno.ENOENT);
   }

@@ -99,11 +99,11 @@ final class FlushSimTest {
     "COMPARE_INCARNATIONS, 4",
     "SYNC_AGAIN, 3234",
     "TELL_WRITES_OF_A_LOSS, 187",
-    "COUNT_WRITES_OF_THEIR_EPOCH, 1601",
-    "WAIT_FOR_TRUNCATE, 564",
-    "REPORT_AGAIN, 633",
-    "FLUSH_IN_TURN, 49",
-    "SYNC_REWRITES, 120"
+    "COUNT_WRITES_OF_THEIR_EPOCH, 2295",
+    "WAIT_FOR_TRUNCATE, 2396",
+    "REPORT_AGAIN, 5239",
+    "FLUSH_IN_TURN, 84",
+    "SYNC_REWRITES, 152"
   })
   void aRuleOfClientsThatIsLeftOutIsMissedOverSets(Rules.Rule rule, long first) throws IOException {
     new FlushSim(first, Rules.ALL, rule == Rules.Rule.SYNC_REWRITES, "", ALL_OSDS).run();
@@ -154,14 +154,14 @@ final class FlushSimTest {
     return switch (rule) {
       case COMPARE_INCARNATIONS -> 9;
       case SYNC_AGAIN -> 895;
-      case TELL_WRITES_OF_A_LOSS -> 667;
+      case TELL_WRITES_OF_A_LOSS -> 841;
       case COUNT_WRITES_OF_THEIR_EPOCH -> 288;
-      case WAIT_FOR_TRUNCATE -> 1571;
-      case REPORT_AGAIN -> 703;
+      case WAIT_FOR_TRUNCATE -> 3003;
+      case REPORT_AGAIN -> 5283;
       case FLUSH_IN_TURN -> 7;
       case SYNC_FOR_OTHERS -> 645;
       case REMEMBER_WHAT_IS_LEFT -> 3748;
-      case SYNC_REWRITES -> 37;
+      case SYNC_REWRITES -> 478;
     };
   }
 }
