@@ -3,13 +3,17 @@ package io.troupe.gateway.client;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
-/** Asks several for the same thing, of whom one answer suffices. */
+/** Asks several, or several times, for the same thing: one answer suffices. */
 final class FirstAnswer {
   private FirstAnswer() {}
 
@@ -51,6 +55,40 @@ final class FirstAnswer {
                   }
                 });
     return first;
+  }
+
+  /**
+   * Asks again at intervals, and waits for the first answer to any of these questions.
+   *
+   * @throws ExecutionException with the first failure that is no time-out
+   */
+  static <T> T await(Supplier<CompletionStage<T>> ask, Duration interval, Duration limit)
+      throws ExecutionException, InterruptedException, TimeoutException {
+    CompletableFuture<T> first = new CompletableFuture<>();
+    for (long left = limit.dividedBy(interval); ; left--) {
+      var unused =
+          ask.get()
+              .whenComplete(
+                  (answer, failure) -> {
+                    if (failure == null) {
+                      first.complete(answer);
+                    } else if (!isTimeOut(failure)) {
+                      first.completeExceptionally(failure);
+                    }
+                  });
+      try {
+        return first.get(interval.toNanos(), TimeUnit.NANOSECONDS);
+      } catch (TimeoutException e) {
+        if (left <= 1) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private static boolean isTimeOut(Throwable failure) {
+    return (failure instanceof CompletionException ? failure.getCause() : failure)
+        instanceof TimeoutException;
   }
 
   /** Whom one cannot even ask does not keep the others from being asked. */

@@ -92,7 +92,8 @@ final class Outside implements AutoCloseable {
     Outside outside = new Outside(entrances, config, settings);
     boolean connected = false;
     try {
-      outside.awaitView();
+      // The node that serves the directory may die with the question; another one follows soon.
+      FirstAnswer.await(outside.port::refresh, HEAD_START, CONNECT_LIMIT);
       connected = true;
       return outside;
     } catch (ExecutionException | TimeoutException e) {
@@ -103,23 +104,6 @@ final class Outside implements AutoCloseable {
     } finally {
       if (!connected) {
         outside.system().terminate();
-      }
-    }
-  }
-
-  /**
-   * The directory's node may have died with the question: another one serves some seconds later.
-   */
-  private void awaitView() throws ExecutionException, InterruptedException, TimeoutException {
-    long until = System.nanoTime() + CONNECT_LIMIT.toNanos();
-    while (true) {
-      try {
-        port.refresh().toCompletableFuture().get(until - System.nanoTime(), TimeUnit.NANOSECONDS);
-        return;
-      } catch (ExecutionException e) {
-        if (!(e.getCause() instanceof TimeoutException)) {
-          throw e;
-        }
       }
     }
   }

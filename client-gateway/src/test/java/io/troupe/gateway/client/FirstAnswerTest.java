@@ -1,13 +1,18 @@
 package io.troupe.gateway.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 
 final class FirstAnswerTest {
@@ -55,5 +60,30 @@ final class FirstAnswerTest {
 
     assertThat(ask(LONG)).failsWithin(Duration.ofSeconds(10));
     assertThat(asked).containsExactly("a", "b");
+  }
+
+  @Test
+  void aQuestionThatIsLostIsAskedAgain() throws Exception {
+    Queue<CompletionStage<Integer>> answers =
+        new ArrayDeque<>(
+            List.of(
+                ofA,
+                CompletableFuture.<Integer>failedFuture(new TimeoutException()).thenApply(n -> n),
+                CompletableFuture.completedFuture(3)));
+
+    int answer = FirstAnswer.await(answers::remove, Duration.ofMillis(1), LONG);
+
+    assertThat(answer).isEqualTo(3);
+  }
+
+  @Test
+  void nobodyWaitsBeyondTheLimitOrARefusal() {
+    ofB.completeExceptionally(new IllegalStateException("nobody is there"));
+
+    assertThatThrownBy(
+            () -> FirstAnswer.await(() -> ofA, Duration.ofMillis(1), Duration.ofMillis(3)))
+        .isInstanceOf(TimeoutException.class);
+    assertThatThrownBy(() -> FirstAnswer.await(() -> ofB, LONG, LONG))
+        .isInstanceOf(ExecutionException.class);
   }
 }
