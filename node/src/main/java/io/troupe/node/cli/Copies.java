@@ -109,7 +109,7 @@ final class Copies {
   private String nextFailure() {
     List<OsdSet> endangered = endangered();
     if (endangered.isEmpty()) {
-      return "any one OSD may fail";
+      return "each set can lose one OSD more";
     }
     String sets =
         "the next OSD that fails may put %d of them out of reach".formatted(endangered.size());

@@ -120,7 +120,7 @@ final class MakeVolumeCommand implements Callable<Integer> {
     try (Outside troupe = Outside.connect(cluster, config)) {
       VolumeRecord v = troupe.await(troupe.client().createVolume(name, policy, metadata, parts));
       System.out.println(made(v));
-      warning(policy).ifPresent(System.err::println);
+      warning(policy.replicas()).ifPresent(System.err::println);
     }
     return 0;
   }
@@ -138,11 +138,11 @@ final class MakeVolumeCommand implements Callable<Integer> {
   }
 
   /** Who asks for one copy more mostly wants to be able to lose one. */
-  static Optional<String> warning(VolumePolicy policy) {
-    return policy.replicas() == 2
+  static Optional<String> warning(int copies) {
+    return copies == 2
         ? Optional.of(
             "with 2 copies both OSDs have to be there: the loss of one puts content out of reach"
-                + " for good, though the other has it. --replicas 3 can lose one")
+                + " for good, though the other has it. 3 copies can lose one")
         : Optional.empty();
   }
 

@@ -33,7 +33,7 @@ import picocli.CommandLine.ParentCommand;
     description =
         "Have the content of a file kept on N OSDs, while it is in use, or that of all files which"
             + " are made in a directory from now on. To end the command changes nothing: what was"
-            + " begun goes on, and the next one goes on behind it.",
+            + " begun goes on, of a striped file the begun part; the next one goes on behind it.",
     mixinStandardHelpOptions = true)
 final class ReplicasSetCommand implements Callable<Integer> {
   /** Small files take some commits each, one after the other. */
@@ -73,6 +73,7 @@ final class ReplicasSetCommand implements Callable<Integer> {
     if (copies < 1 || copies > 7) {
       throw new CommandFailure("the number of replicas must be 1 to 7, not " + copies);
     }
+    MakeVolumeCommand.warning(copies).ifPresent(System.err::println);
     Path real = path.toRealPath();
     if (!Files.isDirectory(real) && !Files.isRegularFile(real)) {
       throw new CommandFailure(path + " is neither a regular file nor a directory");

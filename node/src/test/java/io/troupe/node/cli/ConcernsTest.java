@@ -181,8 +181,8 @@ class ConcernsTest {
     assertThat(of(osds, set, served(1, 1, new MemberStatus(node(3), true, 100)))).isEmpty();
     assertThat(of(osds, set, served(1, 1, new MemberStatus(node(3), true, 45, 200))))
         .containsExactly(
-            "content has copies missing, in 1 of 1 sets of OSDs (degraded); any one OSD may"
-                + " fail; they are made (set 1 has 45 %), which takes some 3m more");
+            "content has copies missing, in 1 of 1 sets of OSDs (degraded); each set can"
+                + " lose one OSD more; they are made (set 1 has 45 %), which takes some 3m more");
     assertThat(of(osds.subList(0, 2), set, served(1, 1, new MemberStatus(node(3), true, 0))))
         .containsExactly(
             "content has copies missing, in 1 of 1 sets of OSDs (degraded); the next OSD that"
@@ -384,12 +384,10 @@ class ConcernsTest {
 
   @Test
   void whoMakesAVolumeHearsWhatTwoCopiesAreGoodFor() {
-    VolumePolicy one = new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
-
-    assertThat(MakeVolumeCommand.warning(one.withReplicas(2)))
-        .hasValueSatisfying(w -> assertThat(w).contains("out of reach", "--replicas 3"));
-    assertThat(MakeVolumeCommand.warning(one)).isEmpty();
-    assertThat(MakeVolumeCommand.warning(one.withReplicas(3))).isEmpty();
+    assertThat(MakeVolumeCommand.warning(2))
+        .hasValueSatisfying(w -> assertThat(w).contains("out of reach", "3 copies"));
+    assertThat(MakeVolumeCommand.warning(1)).isEmpty();
+    assertThat(MakeVolumeCommand.warning(3)).isEmpty();
   }
 
   private static List<String> of(
