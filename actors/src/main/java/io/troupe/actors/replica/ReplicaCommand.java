@@ -8,6 +8,8 @@ import io.troupe.actors.serialization.Added;
 import io.troupe.actors.stream.Tail;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Gatherers;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -47,8 +49,6 @@ public sealed interface ReplicaCommand {
    * As {@link Delete} of other files of the volume, without an entity for each. Asked of the
    * Replica of the root directory, which has no content of its own. The answer names those that are
    * deleted; the others, such as those that are in use, are to be asked for one by one.
-   *
-   * @param inodes some hundred at most
    */
   record DeleteFiles(List<Long> inodes, ActorRef<Result<List<Long>>> replyTo)
       implements ReplicaCommand {
@@ -78,15 +78,33 @@ public sealed interface ReplicaCommand {
   /**
    * Gives a range of a set's segment back to the disk; for who keeps a copy of that alone.
    *
-   * @param more ranges of the same segment
+   * @param more of the same segment
    */
-  record Free(long offset, long lengthBytes, @Added List<Free> more) implements ReplicaCommand {
+  record Free(long offset, long lengthBytes, @Added List<ByteRange> more)
+      implements ReplicaCommand {
     public Free {
       more = List.copyOf(more);
     }
 
     public Free(long offset, long lengthBytes) {
       this(offset, lengthBytes, List.of());
+    }
+
+    /** Messages for all these ranges, so many in each. */
+    public static List<Free> of(List<ByteRange> ranges, int atOnce) {
+      return ranges.stream()
+          .gather(Gatherers.windowFixed(atOnce))
+          .map(
+              some ->
+                  new Free(
+                      some.getFirst().offset(),
+                      some.getFirst().length(),
+                      some.subList(1, some.size())))
+          .toList();
+    }
+
+    public List<ByteRange> ranges() {
+      return Stream.concat(Stream.of(new ByteRange(offset, lengthBytes)), more.stream()).toList();
     }
   }
 

@@ -14,6 +14,7 @@ import java.util.List;
  * @param bytes that these have
  * @param mended places of which a copy was bad meanwhile, and is right again
  * @param damaged how many cannot be read
+ * @param notCompared places of which a copy could not be read, or not be mended
  */
 public record ReplicaExtents(
     List<Extent> extents,
@@ -21,7 +22,18 @@ public record ReplicaExtents(
     @Added boolean checked,
     @Added long bytes,
     @Added long mended,
-    @Added int damaged) {
+    @Added int damaged,
+    @Added long notCompared) {
+  public ReplicaExtents(
+      List<Extent> extents,
+      long nextObject,
+      boolean checked,
+      long bytes,
+      long mended,
+      int damaged) {
+    this(extents, nextObject, checked, bytes, mended, damaged, 0);
+  }
+
   public ReplicaExtents(List<Extent> extents, long nextObject) {
     this(extents, nextObject, false, 0, 0, 0);
   }

@@ -53,6 +53,7 @@ import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
 import io.troupe.actors.locks.LockWish;
 import io.troupe.actors.locks.LocksTold;
+import io.troupe.actors.replica.ByteRange;
 import io.troupe.actors.replica.FormerOsd;
 import io.troupe.actors.replica.MoveStatus;
 import io.troupe.actors.replica.ReplicaCommand;
@@ -186,7 +187,8 @@ public final class ActorsRegistrations implements KryoRegistrations {
         ReplicaCommand.Keep.class,
         ReplicaCommand.Discard.class,
         MoveStatus.class,
-        ReplicaCommand.DeleteFiles.class);
+        ReplicaCommand.DeleteFiles.class,
+        ByteRange.class);
     r.addAll(
         240,
         LeaseCommand.Acquire.class,

@@ -22,6 +22,11 @@ public final class Cluster implements AutoCloseable {
   /** What {@code troupe check} says of copies that were not equal. */
   private static final String MENDED = "copies were damaged";
 
+  private static final String NOT_COMPARED = "copies were not compared";
+
+  /** A set that moves meanwhile has a copy that one check passes over, and the next one mends. */
+  private static final int CHECKS_AGAIN = 3;
+
   private static final Pattern SERVES_VOLUME =
       Pattern.compile("partition=\\S+ epoch=(\\d+) event=serving");
   private static final Pattern SERVES_DIRECTORY =
@@ -206,11 +211,13 @@ public final class Cluster implements AutoCloseable {
   public String compareCopies(String volume) throws IOException, InterruptedException {
     awaitCopies();
     String found = run("check", volume).strip();
-    if (found.contains(MENDED)) {
-      String again = run("check", volume).strip();
-      if (again.contains(MENDED)) {
-        throw new WrongResult("copies that were mended are not equal: " + again);
+    String last = found;
+    for (int again = 0; last.contains(MENDED) || last.contains(NOT_COMPARED); again++) {
+      if (again == CHECKS_AGAIN) {
+        throw new WrongResult("copies are not found equal: " + last);
       }
+      awaitCopies();
+      last = run("check", volume).strip();
     }
     return found;
   }

@@ -66,7 +66,8 @@ record Checker(
           if (!e.checked()) {
             return done(Result.failed(Errno.EOPNOTSUPP, "OSD " + osd + " runs an earlier version"));
           }
-          CheckedContent all = so.and(new CheckedContent(e.bytes(), e.mended(), e.damaged()));
+          CheckedContent all =
+              so.and(new CheckedContent(e.bytes(), e.mended(), e.damaged(), e.notCompared()));
           return e.nextObject() == Long.MAX_VALUE
               ? next(file, osds.subList(1, osds.size()), 0, all)
               : next(file, osds, e.nextObject(), all);

@@ -40,16 +40,19 @@ final class CheckedTree {
   }
 
   String summary() {
-    return "%s, %s: %s%s"
+    return "%s, %s: %s%s%s"
         .formatted(
             Words.count(files, "file"),
             ByteSize.show(all.bytes()),
             bad == 0 ? "all can be read" : bad + " cannot be read",
             all.mended() == 0
                 ? ""
-                : ", copies were damaged in "
-                    + Words.count(all.mended(), "place")
-                    + ", and mended");
+                : ", copies were damaged in " + Words.count(all.mended(), "place") + ", and mended",
+            all.notCompared() == 0
+                ? ""
+                : ", copies were not compared in "
+                    + Words.count(all.notCompared(), "place")
+                    + ": their OSD is away, is being filled, or its disk fails");
   }
 
   /** With all that is below it. */

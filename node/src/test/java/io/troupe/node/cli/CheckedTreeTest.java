@@ -77,6 +77,15 @@ final class CheckedTreeTest {
     assertThat(told).isEmpty();
   }
 
+  @Test
+  void saysWhereCopiesWerePassedOver() throws Exception {
+    files.put(5L, Result.ok(new CheckedContent(10, 0, 0, 2)));
+
+    tree.file(5, "/a");
+
+    assertThat(tree.summary()).contains("all can be read, copies were not compared in 2 places");
+  }
+
   /** Old archives have such names. */
   @Test
   void leavesNothingOutWhoseNameIsNoText() throws Exception {

@@ -2,6 +2,7 @@ package io.troupe.osd.set;
 
 import io.troupe.actors.carry.CarryingThread;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.replica.ByteRange;
 import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.osd.store.BlockFile;
 import io.troupe.osd.store.CopyAwayException;
@@ -256,7 +257,7 @@ final class CopiedFile implements BlockFile {
   }
 
   @Override
-  public int mendCopies(long offset, ByteBuffer good) {
+  public Compared mendCopies(long offset, ByteBuffer good) {
     return disk.mending().mend(id, own, offset, MemorySegment.ofBuffer(good));
   }
 
@@ -429,11 +430,11 @@ final class CopiedFile implements BlockFile {
 
   @Override
   public void punch(long offset, long length) throws IOException {
-    punch(List.of(new Range(offset, length)));
+    punch(List.of(new ByteRange(offset, length)));
   }
 
   @Override
-  public void punch(List<Range> ranges) throws IOException {
+  public void punch(List<ByteRange> ranges) throws IOException {
     disk.requireServing();
     List<Message> messages = new ArrayList<>(1);
     freed(ranges, messages);
@@ -446,8 +447,8 @@ final class CopiedFile implements BlockFile {
     }
   }
 
-  private synchronized void freed(List<Range> ranges, List<Message> messages) {
-    for (Range r : ranges) {
+  private synchronized void freed(List<ByteRange> ranges, List<Message> messages) {
+    for (ByteRange r : ranges) {
       if (bundle != null && bundle.overlaps(r.offset(), r.length())) {
         seal(messages);
       }

@@ -1,7 +1,7 @@
 package io.troupe.osd.set;
 
 import io.troupe.actors.id.NodeId;
-import io.troupe.osd.store.BlockFile;
+import io.troupe.actors.replica.ByteRange;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
 import java.util.Optional;
@@ -69,7 +69,7 @@ public interface Copies {
   CompletionStage<Void> read(NodeId member, int segment, long offset, MemorySegment into);
 
   /** Gives ranges back to the disk, sooner or later. */
-  void free(NodeId member, int segment, List<BlockFile.Range> ranges);
+  void free(NodeId member, int segment, List<ByteRange> ranges);
 
   /** Deletes a segment, sooner or later. */
   void delete(NodeId member, int segment);

@@ -23,6 +23,12 @@ final class Mending {
   /** A disk that takes nothing would be asked for each block. */
   private static final long REST_NANOS = Duration.ofMinutes(10).toNanos();
 
+  private enum Found {
+    RIGHT,
+    MENDED,
+    UNKNOWN
+  }
+
   private final CopiedDisk disk;
   private final Map<NodeId, Long> failedAt = new ConcurrentHashMap<>();
 
@@ -34,20 +40,23 @@ final class Mending {
    * Looks at all members that should have it.
    *
    * @param own this node's copy, which was right just now
-   * @return in how many copies it was wrong
    */
-  int mend(int segment, BlockFile own, long offset, MemorySegment good) {
+  BlockFile.Compared mend(int segment, BlockFile own, long offset, MemorySegment good) {
     long end = ((long) segment << 32) + (offset + good.byteSize()) / CopiedFile.BLOCK;
     int mended = 0;
+    int unknown = 0;
     try (Arena arena = Arena.ofShared()) { // what others send comes by a thread of its own
       MemorySegment there = arena.allocate(good.byteSize());
       for (Copies.Member m : disk.copies().members()) {
-        if (m.isThere() && disk.has(m.node(), end) && !rests(m.node())) {
-          mended += isMended(m.node(), segment, own, offset, good, there) ? 1 : 0;
-        }
+        Found found =
+            m.isThere() && disk.has(m.node(), end) && !rests(m.node())
+                ? compare(m.node(), segment, own, offset, good, there)
+                : Found.UNKNOWN;
+        mended += found == Found.MENDED ? 1 : 0;
+        unknown += found == Found.UNKNOWN ? 1 : 0;
       }
     }
-    return mended;
+    return new BlockFile.Compared(mended, unknown);
   }
 
   private boolean rests(NodeId member) {
@@ -55,8 +64,7 @@ final class Mending {
     return last != null && System.nanoTime() - last < REST_NANOS;
   }
 
-  /** Returns false where it was right, or nobody can tell just now. */
-  private boolean isMended(
+  private Found compare(
       NodeId member,
       int segment,
       BlockFile own,
@@ -66,7 +74,7 @@ final class Mending {
     try {
       boolean isReadable = isReadable(member, segment, offset, there);
       if (isReadable && there.mismatch(good) < 0) {
-        return false;
+        return Found.RIGHT;
       }
       // What has just been given back is to stay so: it reads as zeros here, too.
       MemorySegment here = MemorySegment.ofArray(new byte[(int) good.byteSize()]);
@@ -90,7 +98,7 @@ final class Mending {
       if (mended) {
         CopiedFile.await(disk.copies().sync(member, segment));
       }
-      return mended;
+      return mended ? Found.MENDED : Found.RIGHT;
     } catch (IOException e) {
       if (isOfDisk(e)) {
         failedAt.put(member, System.nanoTime());
@@ -99,7 +107,7 @@ final class Mending {
       } else {
         LOG.debug("segment={} member={} event=not-checked", segment, member, e);
       }
-      return false;
+      return Found.UNKNOWN;
     }
   }
 

@@ -394,10 +394,7 @@ final class SegmentEntity {
 
   private void free(ReplicaCommand.Free f) {
     try {
-      file().punch(f.offset(), f.lengthBytes());
-      for (ReplicaCommand.Free next : f.more()) {
-        file().punch(next.offset(), next.lengthBytes());
-      }
+      file().punch(f.ranges());
     } catch (IOException e) {
       context.getLog().warn("segment={} event=punch-failed cause=\"{}\"", id, e.getMessage());
     }

@@ -55,17 +55,29 @@ final class SetTenure {
     return over;
   }
 
-  synchronized void goesOn(Epoch now) {
-    if (!over && !now.equals(epoch)) {
+  /**
+   * Those who wait are told outside of the lock: they take others, whose holders ask for the epoch.
+   */
+  void goesOn(Epoch now) {
+    CompletableFuture<Epoch> waiting;
+    synchronized (this) {
+      if (over || now.equals(epoch)) {
+        return;
+      }
       epoch = now;
-      renewed.complete(now);
+      waiting = renewed;
       renewed = new CompletableFuture<>();
     }
+    waiting.complete(now);
   }
 
-  synchronized void end() {
-    over = true;
-    renewed.completeExceptionally(new ServedElsewhereException(name));
+  void end() {
+    CompletableFuture<Epoch> waiting;
+    synchronized (this) {
+      over = true;
+      waiting = renewed;
+    }
+    waiting.completeExceptionally(new ServedElsewhereException(name));
   }
 
   /**

@@ -10,13 +10,13 @@ import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.ByteRange;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.replica.Synced;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.Transfer;
-import io.troupe.osd.store.BlockFile;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.Registry;
 import io.troupe.sharding.group.Group;
@@ -31,7 +31,6 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.Gatherers;
 
 /** Reaches the other members of a set by the object streams, as clients reach OSDs. */
 final class StreamCopies implements Copies {
@@ -236,20 +235,11 @@ final class StreamCopies implements Copies {
   }
 
   @Override
-  public void free(NodeId member, int segment, List<BlockFile.Range> ranges) {
+  public void free(NodeId member, int segment, List<ByteRange> ranges) {
     int atOnce = registry.view().protocol() < Protocol.BULK ? 1 : FREED_AT_ONCE;
-    ranges.stream()
-        .map(r -> new ReplicaCommand.Free(r.offset(), r.length()))
-        .gather(Gatherers.windowFixed(atOnce))
-        .forEach(
-            some ->
-                entities.tell(
-                    OsdId.of(member),
-                    new Segment(set, segment).file(),
-                    new ReplicaCommand.Free(
-                        some.getFirst().offset(),
-                        some.getFirst().lengthBytes(),
-                        some.subList(1, some.size()))));
+    for (ReplicaCommand.Free some : ReplicaCommand.Free.of(ranges, atOnce)) {
+      entities.tell(OsdId.of(member), new Segment(set, segment).file(), some);
+    }
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.troupe.osd.store;
 
+import io.troupe.actors.replica.ByteRange;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -51,14 +52,21 @@ public interface BlockFile extends Closeable {
   }
 
   /**
+   * What has come of a look at the other copies.
+   *
+   * @param mended how many were wrong, and are right now
+   * @param unknown how many may be wrong: away, still being filled, or not to be mended
+   */
+  record Compared(int mended, int unknown) {}
+
+  /**
    * Reads all other copies that can be asked and should have this, and puts right those that have
    * not.
    *
    * @param good what is to be there, in whole blocks
-   * @return how many these were
    */
-  default int mendCopies(long offset, ByteBuffer good) {
-    return 0;
+  default Compared mendCopies(long offset, ByteBuffer good) {
+    return new Compared(0, 0);
   }
 
   /** Makes the contents durable. A failure is final: nobody knows then what is on the disk. */
@@ -78,12 +86,9 @@ public interface BlockFile extends Closeable {
   /** Gives a range back to the file system, where that can. It reads as zeros then. */
   void punch(long offset, long length) throws IOException;
 
-  /** Bytes of the file. */
-  record Range(long offset, long length) {}
-
   /** The same of several: who has to tell others does so once. */
-  default void punch(List<Range> ranges) throws IOException {
-    for (Range r : ranges) {
+  default void punch(List<ByteRange> ranges) throws IOException {
+    for (ByteRange r : ranges) {
       punch(r.offset(), r.length());
     }
   }

@@ -24,7 +24,7 @@ record Deletions(ObjectStore store, Executor background) {
   /**
    * Begins; waits for the disk to read what the files have.
    *
-   * @return those that are deleted, when that is durable
+   * @return those of which nothing is left
    */
   CompletionStage<List<FileId>> of(List<FileId> files) {
     CompletionStage<List<FileId>> deleted = CompletableFuture.completedFuture(new ArrayList<>());
@@ -77,7 +77,7 @@ record Deletions(ObjectStore store, Executor background) {
       } else {
         objects.notCommitted();
       }
-      return isCommitted;
+      return isCommitted && !objects.isToBeCleared();
     } finally {
       objects.leave();
     }

@@ -40,7 +40,8 @@ record FileCheck(ObjectStore store, FileId file) {
           true,
           found.bytes(),
           store.mended() - before,
-          found.damaged().size());
+          found.damaged().size(),
+          reader.notCompared());
     } catch (IOException | StoreException e) {
       throw new StoreFailure(Errno.EIO, "file " + file + " cannot be checked: " + e.getMessage());
     } finally {

@@ -23,6 +23,7 @@ final class ScrubReader {
 
   private final ObjectStore store;
   private final BooleanSupplier goesOn;
+  private long notCompared;
 
   /**
    * Of a store.
@@ -79,6 +80,11 @@ final class ScrubReader {
       }
     }
     return new Found(Optional.of(next), bytes, damaged, unknown);
+  }
+
+  /** Places that it has read, and of which it does not know whether a copy is right. */
+  long notCompared() {
+    return notCompared;
   }
 
   /** For operators. */
@@ -147,9 +153,10 @@ final class ScrubReader {
     }
     try {
       Segment s = store.segments().of(segment);
-      int mended = s.mendCopies((int) (offset / BlockMap.BLOCK_BYTES), good);
-      if (mended > 0) {
-        store.mended(mended);
+      BlockFile.Compared copies = s.mendCopies((int) (offset / BlockMap.BLOCK_BYTES), good);
+      notCompared += copies.unknown();
+      if (copies.mended() > 0) {
+        store.mended(copies.mended());
         store
             .faults()
             .tellOfMending(

@@ -1,5 +1,6 @@
 package io.troupe.osd.store;
 
+import io.troupe.actors.replica.ByteRange;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
@@ -98,7 +99,7 @@ final class Segment implements AutoCloseable {
     file.readFromDisk(offsetOf(block), into.asByteBuffer());
   }
 
-  int mendCopies(int block, MemorySegment good) {
+  BlockFile.Compared mendCopies(int block, MemorySegment good) {
     return file.mendCopies(offsetOf(block), good.asByteBuffer());
   }
 
@@ -134,11 +135,11 @@ final class Segment implements AutoCloseable {
     }
   }
 
-  static BlockFile.Range range(int firstBlock, int blocks) {
-    return new BlockFile.Range(offsetOf(firstBlock), offsetOf(blocks));
+  static ByteRange range(int firstBlock, int blocks) {
+    return new ByteRange(offsetOf(firstBlock), offsetOf(blocks));
   }
 
-  void punch(List<BlockFile.Range> ranges) throws IOException {
+  void punch(List<ByteRange> ranges) throws IOException {
     file.punch(ranges);
   }
 

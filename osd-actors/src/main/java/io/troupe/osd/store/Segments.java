@@ -1,6 +1,7 @@
 package io.troupe.osd.store;
 
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.replica.ByteRange;
 import io.troupe.lsm.disk.NoSpaceException;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -287,7 +288,7 @@ final class Segments implements AutoCloseable {
   }
 
   private void giveBack(Runs blocks) {
-    Map<Integer, List<BlockFile.Range>> bySegment = new TreeMap<>();
+    Map<Integer, List<ByteRange>> bySegment = new TreeMap<>();
     blocks.forEach(
         (location, count) ->
             bySegment
@@ -298,7 +299,7 @@ final class Segments implements AutoCloseable {
     space.changed();
   }
 
-  private void giveBack(int segment, List<BlockFile.Range> ranges) {
+  private void giveBack(int segment, List<ByteRange> ranges) {
     Segment s = segments.get(segment);
     if (s != null) {
       ranges.forEach(r -> s.removed((int) (r.length() / BlockMap.BLOCK_BYTES)));
@@ -311,7 +312,7 @@ final class Segments implements AutoCloseable {
   }
 
   /** A failure costs space and nothing else. */
-  private static void punch(Segment s, List<BlockFile.Range> ranges) {
+  private static void punch(Segment s, List<ByteRange> ranges) {
     try {
       s.punch(ranges);
     } catch (IOException e) {
@@ -388,7 +389,7 @@ final class Segments implements AutoCloseable {
   private void punchGaps(Segment s, BitSet live) {
     try {
       int end = (int) Math.ceilDiv(s.sizeBytes(), BlockMap.BLOCK_BYTES);
-      List<BlockFile.Range> gaps = new ArrayList<>();
+      List<ByteRange> gaps = new ArrayList<>();
       for (int b = live.nextClearBit(0); b < end; ) {
         int next = live.nextSetBit(b);
         int stop = next < 0 ? end : next;

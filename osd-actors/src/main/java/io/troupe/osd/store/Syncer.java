@@ -15,6 +15,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -109,7 +110,7 @@ final class Syncer {
     var unused =
         CompletableFuture.allOf(
                 group.stream().map(Request::done).toArray(CompletableFuture<?>[]::new))
-            .whenComplete((done, failure) -> deletionsEnded());
+            .whenComplete((done, failure) -> onThread(this::deletionsEnded));
     try {
       commit(group, true);
     } catch (RuntimeException | Error e) {
@@ -121,7 +122,16 @@ final class Syncer {
   private synchronized void deletionsEnded() {
     deleting = !deletions.isEmpty();
     if (deleting) {
-      thread.execute(this::commitDeletions); // this one may be the log's
+      commitDeletions();
+    }
+  }
+
+  /** Whoever ends a commit may be the log's thread, or hold a lock that submitters wait for. */
+  private void onThread(Runnable task) {
+    try {
+      thread.execute(task);
+    } catch (RejectedExecutionException e) {
+      task.run(); // the store is closed: the commits fail
     }
   }
 

@@ -352,6 +352,18 @@ final class ReplicaEntityTest {
   }
 
   @Test
+  void deletesOtherFilesAndNoneThatIsOpen() throws Exception {
+    write(0, 0, 0, 1).ok();
+    TestProbe<Result<List<Long>>> deleted = kit.createTestProbe();
+    long other = FILE.inode() + 1;
+
+    replica.tell(new ReplicaCommand.DeleteFiles(List.of(FILE.inode(), other), deleted.ref()));
+
+    deleted.expectMessage(Duration.ofSeconds(60), Result.ok(List.of(other)));
+    write(0, 0, 0, 2).ok();
+  }
+
+  @Test
   void aSyncAndARepeatedTruncateWaitForTheTruncateUnderWay() throws Exception {
     write(0, 0, 0, 1, 1).ok();
     store.hold(true);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.replica.ByteRange;
 import io.troupe.osd.store.BlockFile;
 import io.troupe.osd.store.FileBlockDisk;
 import io.troupe.osd.store.SimBlockDisk;
@@ -414,7 +415,7 @@ class CopiedDiskTest {
     }
 
     @Override
-    public void free(NodeId member, int segment, List<BlockFile.Range> ranges) {
+    public void free(NodeId member, int segment, List<ByteRange> ranges) {
       freed.add(member);
     }
 

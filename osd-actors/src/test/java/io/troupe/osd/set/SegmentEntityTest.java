@@ -6,6 +6,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.ByteRange;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.Synced;
 import io.troupe.actors.stream.ObjectRequest;
@@ -281,8 +282,13 @@ final class SegmentEntityTest {
     ActorRef<ReplicaCommand> other = spawn(2);
     long before = disk.allocatedBlocks();
 
-    other.tell(
-        new ReplicaCommand.Free(0, 4096, List.of(new ReplicaCommand.Free(2 * 4096, 2 * 4096))));
+    List<ReplicaCommand.Free> messages =
+        ReplicaCommand.Free.of(
+            List.of(
+                new ByteRange(0, 4096), new ByteRange(4096, 4096), new ByteRange(4 * 4096, 4096)),
+            2);
+    assertThat(messages).hasSize(2);
+    messages.forEach(other::tell);
 
     other.tell(new ReplicaCommand.SyncOf(new OsdId(new UUID(1, 1)), first.ref()));
     first.receiveMessage(LIMIT); // a refusal, behind that

@@ -19,6 +19,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Many files are deleted at once, without entities. */
 final class DeletionsTest {
@@ -118,11 +120,12 @@ final class DeletionsTest {
   }
 
   @Test
-  void theRestOfALargeOneIsClearedLater() throws StoreFailure {
+  void theRestOfALargeOneIsLeftToItsEntity() throws StoreFailure {
     write(FIRST, 10);
 
-    assertThat(done(store.delete(FILES))).isEqualTo(FILES);
+    assertThat(done(store.delete(FILES))).isEqualTo(OTHERS);
 
+    assertThat(isDeleted(FIRST)).isTrue();
     assertThat(store.toBeCleared()).containsExactly(FIRST);
   }
 
@@ -139,5 +142,26 @@ final class DeletionsTest {
     store.refuse(Optional.empty());
     assertThat(isDeleted(FIRST)).isFalse();
     assertThat(store.stop()).as("no write is taken for lost").isTrue();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2})
+  void aLossOfPowerLeavesEachWholeOrGone(int commits) throws IOException, StoreFailure {
+    var unused = store.delete(FILES);
+    for (int i = 0; i < commits; i++) {
+      store.commit();
+      while (store.runSync() || store.runBackground()) {}
+    }
+
+    store.losePower();
+
+    store.hold(false);
+    while (store.runBackground()) {}
+    long left = 0;
+    for (FileId file : FILES) {
+      left += isDeleted(file) ? 0 : 1;
+    }
+    assertThat(store.objectsInIndex()).isEqualTo(left);
+    assertThat(store.leaksNothing()).isTrue();
   }
 }

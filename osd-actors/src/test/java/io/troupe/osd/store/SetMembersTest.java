@@ -12,6 +12,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.replica.ByteRange;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.replicated.MemberId;
 import io.troupe.osd.set.CopiedDisk;
@@ -320,6 +321,17 @@ final class SetMembersTest {
     for (long now = from.toMillis(); now < to.toMillis(); ) {
       now += 1 + scrub.step(now, false, bytes -> {}).toMillis();
     }
+  }
+
+  @Test
+  void aCheckTellsOfCopiesThatItCouldNotCompare() throws Exception {
+    write(2);
+    steps(3);
+    assertThat(new FileCheck(store, FILE).from(0).notCompared()).isZero();
+
+    put(E, true, false, true, false);
+
+    assertThat(new FileCheck(store, FILE).from(0).notCompared()).isEqualTo(2);
   }
 
   @Test
@@ -834,7 +846,7 @@ final class SetMembersTest {
     }
 
     @Override
-    public void free(NodeId node, int segment, List<BlockFile.Range> ranges) {
+    public void free(NodeId node, int segment, List<ByteRange> ranges) {
       var unused = at(node, segment, f -> f.punch(ranges));
     }
 

@@ -9,6 +9,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.replica.ByteRange;
 import io.troupe.actors.stream.Reference;
 import io.troupe.actors.stream.Transfer;
 import io.troupe.lsm.Durability;
@@ -959,7 +960,7 @@ class SetSimTest {
       }
 
       @Override
-      public void free(NodeId member, int segment, List<BlockFile.Range> ranges) {
+      public void free(NodeId member, int segment, List<ByteRange> ranges) {
         var unused = at(member, segment, f -> f.punch(ranges));
       }
 

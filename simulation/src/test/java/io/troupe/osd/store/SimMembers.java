@@ -1,6 +1,7 @@
 package io.troupe.osd.store;
 
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.replica.ByteRange;
 import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.lsm.replicated.MemberId;
 import io.troupe.osd.set.Copies;
@@ -254,7 +255,7 @@ final class SimMembers implements Copies {
   }
 
   @Override
-  public void free(NodeId member, int segment, List<BlockFile.Range> ranges) {
+  public void free(NodeId member, int segment, List<ByteRange> ranges) {
     var unused =
         ask(
             member,

@@ -2,14 +2,18 @@ package io.troupe.lsm.disk;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
 import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.NonWritableChannelException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Random;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -60,5 +64,15 @@ final class FileDiskTest {
           .isInstanceOf(NonWritableChannelException.class);
       assertThat(reading.size()).isZero();
     }
+  }
+
+  @Test
+  void wholePagesPassTheMemoryOfTheSystem() throws IOException {
+    assumeTrue(Set.of("ext4", "xfs").contains(Files.getFileStore(dir).type()));
+    Path file = Files.createFile(dir.resolve("f"));
+    MemorySegment page = MemorySegment.ofBuffer(pages(1));
+
+    assertThat(FileRange.writeDirectly(file, 0, page)).isTrue();
+    assertThat(FileRange.writeDirectly(file, 1, page)).as("as only O_DIRECT does").isFalse();
   }
 }
