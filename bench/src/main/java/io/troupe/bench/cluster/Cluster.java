@@ -216,8 +216,13 @@ public final class Cluster implements AutoCloseable {
       if (again == CHECKS_AGAIN) {
         throw new WrongResult("copies are not found equal: " + last);
       }
+      boolean hasSeenAll = !last.contains(NOT_COMPARED);
       awaitCopies();
       last = run("check", volume).strip();
+      System.out.println("copies, once more: " + last);
+      if (hasSeenAll && last.contains(MENDED)) {
+        throw new WrongResult("copies that were mended are not equal: " + last);
+      }
     }
     return found;
   }

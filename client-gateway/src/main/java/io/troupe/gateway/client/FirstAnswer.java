@@ -3,7 +3,6 @@ package io.troupe.gateway.client;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -58,24 +57,14 @@ final class FirstAnswer {
   }
 
   /**
-   * Asks again at intervals, and waits for the first answer to any of these questions.
-   *
-   * @throws ExecutionException with the first failure that is no time-out
+   * Asks again at intervals, and waits for the first answer to any of these questions; those that
+   * fail are passed over.
    */
   static <T> T await(Supplier<CompletionStage<T>> ask, Duration interval, Duration limit)
       throws ExecutionException, InterruptedException, TimeoutException {
     CompletableFuture<T> first = new CompletableFuture<>();
     for (long left = limit.dividedBy(interval); ; left--) {
-      var unused =
-          ask.get()
-              .whenComplete(
-                  (answer, failure) -> {
-                    if (failure == null) {
-                      first.complete(answer);
-                    } else if (!isTimeOut(failure)) {
-                      first.completeExceptionally(failure);
-                    }
-                  });
+      var unused = ask.get().thenAccept(first::complete);
       try {
         return first.get(interval.toNanos(), TimeUnit.NANOSECONDS);
       } catch (TimeoutException e) {
@@ -84,11 +73,6 @@ final class FirstAnswer {
         }
       }
     }
-  }
-
-  private static boolean isTimeOut(Throwable failure) {
-    return (failure instanceof CompletionException ? failure.getCause() : failure)
-        instanceof TimeoutException;
   }
 
   /** Whom one cannot even ask does not keep the others from being asked. */

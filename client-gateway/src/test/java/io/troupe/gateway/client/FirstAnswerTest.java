@@ -10,7 +10,6 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
@@ -68,7 +67,7 @@ final class FirstAnswerTest {
         new ArrayDeque<>(
             List.of(
                 ofA,
-                CompletableFuture.<Integer>failedFuture(new TimeoutException()).thenApply(n -> n),
+                CompletableFuture.failedFuture(new IllegalStateException("not found")),
                 CompletableFuture.completedFuture(3)));
 
     int answer = FirstAnswer.await(answers::remove, Duration.ofMillis(1), LONG);
@@ -77,13 +76,9 @@ final class FirstAnswerTest {
   }
 
   @Test
-  void nobodyWaitsBeyondTheLimitOrARefusal() {
-    ofB.completeExceptionally(new IllegalStateException("nobody is there"));
-
+  void nobodyWaitsBeyondTheLimit() {
     assertThatThrownBy(
             () -> FirstAnswer.await(() -> ofA, Duration.ofMillis(1), Duration.ofMillis(3)))
         .isInstanceOf(TimeoutException.class);
-    assertThatThrownBy(() -> FirstAnswer.await(() -> ofB, LONG, LONG))
-        .isInstanceOf(ExecutionException.class);
   }
 }

@@ -27,7 +27,7 @@ final class QueuedChange<T> {
 
   private final Function<NamespaceChange, Result<T>> change;
   private final boolean reclaims;
-  private final boolean syncs;
+  private boolean syncs;
   private Optional<Asked<T>> asked;
   private Instant askedAt = Instant.MAX;
   private final List<Consumer<Result<T>>> answers = new ArrayList<>(1);
@@ -133,6 +133,7 @@ final class QueuedChange<T> {
   void join(QueuedChange<?> attempt) {
     QueuedChange<T> same = (QueuedChange<T>) attempt;
     answers.addAll(same.answers);
+    syncs |= same.syncs;
     asked = asked.flatMap(mine -> same.asked.map(mine::joinedBy));
   }
 

@@ -29,6 +29,17 @@ final class AttemptsTest {
     assertThat(attempts.join(attempt(true), Instant.EPOCH)).isTrue();
   }
 
+  /** Its client has heard of another durability in between. */
+  @Test
+  void aChangeWaitsForTheDiskWhereAnAttemptThatJoinsItDoes() {
+    QueuedChange<Done> first = attempt(false);
+    attempts.waits(first);
+
+    assertThat(attempts.join(attempt(true).synced(), Instant.EPOCH)).isTrue();
+
+    assertThat(first.syncs()).isTrue();
+  }
+
   /**
    * What it changes is decided: if nothing, that is not remembered where it was the first attempt,
    * and a third one that is still on its way would do what the second was told has failed.

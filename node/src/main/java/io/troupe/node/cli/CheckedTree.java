@@ -52,7 +52,7 @@ final class CheckedTree {
                 ? ""
                 : ", copies were not compared in "
                     + Words.count(all.notCompared(), "place")
-                    + ": their OSD is away, is being filled, or its disk fails");
+                    + ": just being written, or their OSD is away, is being filled or has a bad disk");
   }
 
   /** With all that is below it. */

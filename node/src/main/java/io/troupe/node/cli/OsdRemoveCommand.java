@@ -23,6 +23,9 @@ final class OsdRemoveCommand extends OsdLeavingCommand {
   /** More than a node is silent before it counts as offline. */
   private static final Duration SILENCE = Duration.ofSeconds(8);
 
+  /** Who takes a set over from one that has died first looks through its last writes. */
+  private static final Duration TAKE_OVER = Duration.ofSeconds(30);
+
   @Override
   NodeId node(DirectoryView view, String called) {
     return PartitionName.leaving(view, called);
@@ -31,7 +34,7 @@ final class OsdRemoveCommand extends OsdLeavingCommand {
   @Override
   void begin(Outside troupe, DirectoryView view, NodeId node) throws InterruptedException {
     DirectoryView now = whenStopped(troupe, view, node);
-    keeps(now, troupe.await(troupe.client().partitions()), node)
+    keeps(now, whenTakenOver(troupe, now, node), node)
         .ifPresent(
             why -> {
               throw new CommandFailure("OSD " + node + " is not removed: " + why);
@@ -50,6 +53,25 @@ final class OsdRemoveCommand extends OsdLeavingCommand {
       now = troupe.ask(troupe.client()::status);
     }
     return now;
+  }
+
+  /** What the masters tell, when there is no reason to wait for more. */
+  private static List<PartitionStatus> whenTakenOver(
+      Outside troupe, DirectoryView view, NodeId node) throws InterruptedException {
+    long begun = System.nanoTime();
+    List<PartitionStatus> told = troupe.ask(troupe.client()::partitions);
+    while (isBeingTakenOver(view, told, node) && System.nanoTime() - begun < TAKE_OVER.toNanos()) {
+      TimeUnit.MILLISECONDS.sleep(500);
+      told = troupe.ask(troupe.client()::partitions);
+    }
+    return told;
+  }
+
+  /** It is away, and others of its sets can go on, but have not told yet that they have all. */
+  static boolean isBeingTakenOver(DirectoryView view, List<PartitionStatus> told, NodeId node) {
+    return view.service(node).filter(s -> !s.online() && !s.record().isGivenUp()).isPresent()
+        && Copies.of(view, told).waitingFor(node) == 0
+        && view.setsOf(node).stream().anyMatch(s -> !isWholeWithout(s, told, node));
   }
 
   @Override

@@ -150,6 +150,17 @@ final class OsdCommandTest {
     assertThat(keeps(osd(1, false, 0, 0), List.of(), SET)).contains("troupe give-up");
   }
 
+  @Test
+  void aRemovalWaitsWhileOthersTakeOver() {
+    DirectoryView dead = view(with(osd(1, false, 0, 0), 2, 3), SET);
+
+    assertThat(OsdRemoveCommand.isBeingTakenOver(dead, served(80), node(1))).isTrue();
+    assertThat(OsdRemoveCommand.isBeingTakenOver(dead, served(100), node(1))).isFalse();
+    assertThat(
+            OsdRemoveCommand.isBeingTakenOver(view(with(osd(1), 2, 3), SET), served(80), node(1)))
+        .isFalse();
+  }
+
   private static String keeps(ServiceStatus osd, List<PartitionStatus> told, OsdSet... sets) {
     return OsdRemoveCommand.keeps(view(with(osd, 2, 3), sets), told, node(1)).orElseThrow();
   }
