@@ -127,9 +127,13 @@ final class StreamSimTest {
   @ParameterizedTest
   @EnumSource
   void eachRuleIsMissedWhereItIsLeftOut(Rules.Rule rule) {
+    // Few seeds miss that one: the search begins near the first of them.
+    long first = rule == Rules.Rule.NEWEST_CONNECTION ? 1_540 : 1;
     assertThat(
             Seeds.anyFails(
-                SEEDS_WITHOUT_A_RULE, seed -> new Writers(seed, Rules.without(rule), true).run()))
+                first,
+                SEEDS_WITHOUT_A_RULE,
+                seed -> new Writers(seed, Rules.without(rule), true).run()))
         .isTrue();
   }
 

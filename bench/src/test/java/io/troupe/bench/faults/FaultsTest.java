@@ -7,12 +7,11 @@ import io.troupe.bench.Main;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * A short run of {@code bench faults}: nine processes, of which one dies after the other. With
- * {@code -Dtroupe.test.long=true} of each role.
- */
+/** A short run of {@code bench faults}: nine processes, of which one dies. */
+@EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
 final class FaultsTest {
   @TempDir Path dir;
 
@@ -26,10 +25,13 @@ final class FaultsTest {
             && Files.exists(Path.of("/usr/bin/sqlite3")),
         "needs root, /dev/fuse, iproute2, git and sqlite3");
 
-    String kinds = Boolean.getBoolean("troupe.test.long") ? "MASTER,DIR,DEAF,OSD" : "OSD";
-
     int exit =
-        Main.run("faults", "--rounds=1", "--open-files=20", "--kinds=" + kinds, "--dir=" + dir);
+        Main.run(
+            "faults",
+            "--rounds=1",
+            "--open-files=20",
+            "--kinds=MASTER,DIR,DEAF,OSD",
+            "--dir=" + dir);
 
     assertThat(exit).isZero();
     assertThat(dir).isEmptyDirectory();

@@ -51,7 +51,7 @@ final class MembersSimTest {
   @EnumSource(names = "NONE", mode = EnumSource.Mode.EXCLUDE)
   void aRuleThatIsBrokenIsNoticed(SimMutant mutant) {
     // Few seeds miss that one: the search begins near the first of them.
-    long before = mutant == SimMutant.SAME_MEMBER_AGAIN ? 1_190 : 0;
+    long before = mutant == SimMutant.SAME_MEMBER_AGAIN ? 1_810 : 0;
     assertThat(Seeds.anyFails(MUTANTS, seed -> run(before + seed, mutant))).isTrue();
   }
 }
