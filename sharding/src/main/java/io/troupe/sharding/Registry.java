@@ -3,10 +3,8 @@ package io.troupe.sharding;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.PartitionRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.id.NodeId;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -59,8 +57,7 @@ public final class Registry implements Extension {
 
   /** True unless the DIR says that the node is offline or does not know it. */
   public boolean isOnline(NodeId node) {
-    Optional<ServiceStatus> s = view().service(node);
-    return s.isPresent() && s.get().online();
+    return view().isOnline(node);
   }
 
   /** True where somebody has said that the node is lost for good. */

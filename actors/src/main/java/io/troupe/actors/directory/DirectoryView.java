@@ -64,6 +64,17 @@ public record DirectoryView(
     return services.stream().filter(s -> s.record().node().equals(node)).findFirst();
   }
 
+  /** False, too, of one that is not registered. */
+  public boolean isOnline(NodeId node) {
+    return service(node).filter(ServiceStatus::online).isPresent();
+  }
+
+  /** Members that may still fail before most are away; negative where they are. */
+  public long spare(OsdSet set) {
+    List<NodeId> members = set.keepers().members();
+    return members.stream().filter(this::isOnline).count() - (members.size() / 2 + 1);
+  }
+
   /** One that is being removed only where there is no other: its name may have been used again. */
   public Optional<VolumeRecord> volume(String name) {
     return volumes.stream()

@@ -24,18 +24,8 @@ public record ReplicaExtents(
     @Added long mended,
     @Added int damaged,
     @Added long notCompared) {
-  public ReplicaExtents(
-      List<Extent> extents,
-      long nextObject,
-      boolean checked,
-      long bytes,
-      long mended,
-      int damaged) {
-    this(extents, nextObject, checked, bytes, mended, damaged, 0);
-  }
-
   public ReplicaExtents(List<Extent> extents, long nextObject) {
-    this(extents, nextObject, false, 0, 0, 0);
+    this(extents, nextObject, false, 0, 0, 0, 0);
   }
 
   /**

@@ -13,7 +13,6 @@ import io.troupe.actors.stream.Transfer;
 import io.troupe.gateway.ports.ClusterPort;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -102,25 +101,13 @@ public final class StreamedIo implements ObjectIo {
   @Override
   public boolean isThere(OsdId osd) {
     DirectoryView view = cluster.view();
-    return !lacksMajority(view, osd)
+    // The rest of a set without a majority answers pings, and waits for no disk: none can serve.
+    boolean lacksMajority =
+        osd.isSet() && view.set(osd.set()).filter(s -> view.spare(s) < 0).isPresent();
+    return !lacksMajority
         && cluster.nodesOf(osd).stream()
             .flatMap(node -> view.service(node).stream())
             .flatMap(s -> s.record().stream().stream())
             .anyMatch(streams::hears);
-  }
-
-  /**
-   * Those who are left of such a set answer pings, and wait for no disk: none of them can serve.
-   */
-  private static boolean lacksMajority(DirectoryView view, OsdId osd) {
-    List<NodeId> members =
-        osd.isSet()
-            ? view.set(osd.set()).map(s -> s.keepers().members()).orElse(List.of())
-            : List.of();
-    long online =
-        members.stream()
-            .filter(m -> view.service(m).filter(ServiceStatus::online).isPresent())
-            .count();
-    return !members.isEmpty() && 2 * online <= members.size();
   }
 }

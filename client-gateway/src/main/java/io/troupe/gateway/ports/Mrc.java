@@ -94,23 +94,15 @@ public final class Mrc {
                 cluster, retry, staleness, ThreadLocalRandom.current().nextInt(1 << 16))));
   }
 
-  /** The same client with a volume whose durability stays as it is. */
-  public Mrc with(MetadataDurability ofVolume) {
-    return with(() -> ofVolume);
-  }
-
   /** The same client with that volume, whose durability is what the directory says. */
   public Mrc of(VolumeId volume) {
-    return with(
+    Supplier<MetadataDurability> ofVolume =
         () ->
             cluster
                 .view()
                 .volume(volume)
                 .flatMap(v -> v.policy().durability())
-                .orElseGet(durability));
-  }
-
-  private Mrc with(Supplier<MetadataDurability> ofVolume) {
+                .orElseGet(durability);
     return new Mrc(cluster, retry, ofVolume, changes, serving, relaxed);
   }
 

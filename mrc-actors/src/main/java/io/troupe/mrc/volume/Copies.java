@@ -1,7 +1,6 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.directory.PartitionRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -64,8 +63,6 @@ public record Copies(Entities entities, Registry registry, Duration maxAge, Dura
     List<NodeId> members = record(partition).map(PartitionRecord::members).orElse(List.of());
     return members.contains(registry.self())
         ? Optional.of(registry.self())
-        : members.stream()
-            .filter(m -> registry.view().service(m).filter(ServiceStatus::online).isPresent())
-            .findFirst();
+        : members.stream().filter(m -> registry.view().isOnline(m)).findFirst();
   }
 }

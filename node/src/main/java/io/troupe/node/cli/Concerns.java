@@ -134,7 +134,7 @@ final class Concerns {
       PartitionRecord p = partitions.get(i);
       String away =
           p.members().stream()
-              .filter(n -> !isOnline(n))
+              .filter(n -> !view.isOnline(n))
               .map(this::name)
               .collect(Collectors.joining(", "));
       boolean serves =
@@ -159,10 +159,6 @@ final class Concerns {
                         + "; start them again, there is no other way to it"));
     copies.missing().ifPresent(lines::add);
     copies.crowded().ifPresent(lines::add);
-  }
-
-  private boolean isOnline(NodeId node) {
-    return view.service(node).filter(ServiceStatus::online).isPresent();
   }
 
   private String name(NodeId node) {

@@ -6,7 +6,6 @@ import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.id.NodeId;
 import java.time.Duration;
 import java.util.Comparator;
@@ -48,24 +47,14 @@ final class Copies {
                     p -> OsdSet.ofLog(p.partition()), Function.identity(), (a, b) -> a)));
   }
 
-  private boolean isOnline(NodeId node) {
-    return view.service(node).filter(ServiceStatus::online).isPresent();
-  }
-
-  /** Members that may still fail before most are away; negative where they are. */
-  private long spare(OsdSet set) {
-    List<NodeId> members = set.keepers().members();
-    return members.stream().filter(this::isOnline).count() - (members.size() / 2 + 1);
-  }
-
   /** Whom sets without a majority miss, each company once. */
   List<List<NodeId>> outOfReach() {
     return view.sets().stream()
-        .filter(s -> spare(s) < 0)
+        .filter(s -> view.spare(s) < 0)
         .map(
             s ->
                 s.keepers().members().stream()
-                    .filter(n -> !isOnline(n))
+                    .filter(n -> !view.isOnline(n))
                     .sorted(Comparator.comparing(NodeId::toString))
                     .toList())
         .distinct()
@@ -75,7 +64,7 @@ final class Copies {
   /** Sets of an OSD that is away, and that nobody serves before it or another one is back. */
   long waitingFor(NodeId node) {
     return view.sets().stream()
-        .filter(s -> spare(s) < 0 && s.keepers().members().contains(node))
+        .filter(s -> view.spare(s) < 0 && s.keepers().members().contains(node))
         .count();
   }
 
@@ -83,8 +72,8 @@ final class Copies {
   private long whole(OsdSet set) {
     PartitionStatus master = told.get(set.number());
     return master == null
-        ? set.keepers().members().stream().filter(this::isOnline).count()
-        : master.members().stream().filter(m -> m.isWhole() && isOnline(m.node())).count();
+        ? set.keepers().members().stream().filter(view::isOnline).count()
+        : master.members().stream().filter(m -> m.isWhole() && view.isOnline(m.node())).count();
   }
 
   /**
@@ -93,7 +82,7 @@ final class Copies {
    */
   private List<OsdSet> endangered() {
     return view.sets().stream()
-        .filter(s -> !s.begins() && (spare(s) <= 0 || whole(s) <= 1))
+        .filter(s -> !s.begins() && (view.spare(s) <= 0 || whole(s) <= 1))
         .toList();
   }
 
@@ -156,7 +145,9 @@ final class Copies {
     PartitionStatus master = told.get(set.number());
     return master == null
         ? List.of()
-        : master.members().stream().filter(m -> m.percent() < 100 && isOnline(m.node())).toList();
+        : master.members().stream()
+            .filter(m -> m.percent() < 100 && view.isOnline(m.node()))
+            .toList();
   }
 
   private String healing() {

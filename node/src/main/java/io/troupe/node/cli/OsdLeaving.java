@@ -70,14 +70,14 @@ record OsdLeaving(DirectoryView view, List<PartitionStatus> told, NodeId node) {
     if (view.sets().stream().anyMatch(s -> !s.keepers().isSettled())) {
       return "copies of other sets are made first";
     }
-    if (!isOnline(node) && osd().filter(r -> !r.isGivenUp()).isPresent()) {
+    if (!view.isOnline(node) && osd().filter(r -> !r.isGivenUp()).isPresent()) {
       return "it is away: others get its places after troupe.osd.replace-after, or at once by"
           + " troupe osd remove";
     }
     Optional<NodeId> away =
         left.stream()
             .flatMap(s -> s.keepers().members().stream())
-            .filter(n -> !n.equals(node) && !isOnline(n))
+            .filter(n -> !n.equals(node) && !view.isOnline(n))
             .findFirst();
     if (away.isPresent()) {
       return "waits for OSD " + name(away.get()) + ", which is away, or for another in its place";
@@ -118,10 +118,6 @@ record OsdLeaving(DirectoryView view, List<PartitionStatus> told, NodeId node) {
                 !s.drains()
                     && s.record().hasRoom()
                     && !set.keepers().members().contains(s.record().node()));
-  }
-
-  private boolean isOnline(NodeId other) {
-    return view.service(other).filter(ServiceStatus::online).isPresent();
   }
 
   private String name(NodeId other) {

@@ -47,8 +47,7 @@ final class OsdRemoveCommand extends OsdLeavingCommand {
       throws InterruptedException {
     DirectoryView now = view;
     long begun = System.nanoTime();
-    while (now.service(node).filter(ServiceStatus::online).isPresent()
-        && System.nanoTime() - begun < SILENCE.toNanos()) {
+    while (now.isOnline(node) && System.nanoTime() - begun < SILENCE.toNanos()) {
       TimeUnit.MILLISECONDS.sleep(500);
       now = troupe.ask(troupe.client()::status);
     }
@@ -71,7 +70,7 @@ final class OsdRemoveCommand extends OsdLeavingCommand {
   static boolean isBeingTakenOver(DirectoryView view, List<PartitionStatus> told, NodeId node) {
     return view.service(node).filter(s -> !s.online() && !s.record().isGivenUp()).isPresent()
         && Copies.of(view, told).waitingFor(node) == 0
-        && view.setsOf(node).stream().anyMatch(s -> !isWholeWithout(s, told, node));
+        && needing(view, told, node) > 0;
   }
 
   @Override
@@ -116,7 +115,7 @@ final class OsdRemoveCommand extends OsdLeavingCommand {
               + " "
               + node);
     }
-    long needed = view.setsOf(node).stream().filter(s -> !isWholeWithout(s, told, node)).count();
+    long needed = needing(view, told, node);
     return needed == 0
         ? Optional.empty()
         : Optional.of(
@@ -130,6 +129,11 @@ final class OsdRemoveCommand extends OsdLeavingCommand {
     return view.services().stream()
         .map(ServiceStatus::record)
         .anyMatch(r -> r.isGivenUp() && r.address().equals(status.record().address()));
+  }
+
+  /** Sets of which no other OSD is known to have everything. */
+  private static long needing(DirectoryView view, List<PartitionStatus> told, NodeId node) {
+    return view.setsOf(node).stream().filter(s -> !isWholeWithout(s, told, node)).count();
   }
 
   /** Another one serves, and has all of it. */

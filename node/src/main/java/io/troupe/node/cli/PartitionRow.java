@@ -3,7 +3,6 @@ package io.troupe.node.cli;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.PartitionStatus;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.id.PartitionId;
 import java.util.ArrayList;
@@ -50,7 +49,7 @@ record PartitionRow(PartitionName name, KeptBy keptBy, DirectoryView view) {
   String text() {
     StringBuilder text = new StringBuilder();
     for (MemberStatus m : keptBy.members()) {
-      boolean online = view.service(m.node()).filter(ServiceStatus::online).isPresent();
+      boolean online = view.isOnline(m.node());
       text.append(
           "%-24s %-36s  %-7s  %-7s %6s%n"
               .formatted(

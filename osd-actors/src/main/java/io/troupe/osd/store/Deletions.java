@@ -7,7 +7,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -50,7 +49,8 @@ record Deletions(ObjectStore store, Executor background) {
         FileObjects objects = left.get();
         CompletionStage<Void> commit = objects.delete();
         left = Optional.empty();
-        return commit.handleAsync((done, failure) -> ended(objects, failure == null), this::later);
+        return commit.handleAsync(
+            (done, failure) -> ended(objects, failure == null), new EvenWhenClosed(background));
       }
     } catch (StoreFailure e) {
       LOG.debug("file={} event=not-deleted cause={}", file, e.getMessage()); // its entity tells
@@ -58,15 +58,6 @@ record Deletions(ObjectStore store, Executor background) {
       left.ifPresent(FileObjects::leave);
     }
     return CompletableFuture.completedFuture(false);
-  }
-
-  /** The files have to be left though the store closes. */
-  private void later(Runnable task) {
-    try {
-      background.execute(task);
-    } catch (RejectedExecutionException e) {
-      task.run();
-    }
   }
 
   /** Nothing was written, so that nothing is lost where the commit has failed. */

@@ -15,7 +15,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
@@ -107,10 +106,11 @@ final class Syncer {
     List<Request> group = deletions;
     deletions = new ArrayList<>();
     deleting = true;
+    // Whoever ends a commit may be the log's thread, or hold a lock that submitters wait for.
     var unused =
         CompletableFuture.allOf(
                 group.stream().map(Request::done).toArray(CompletableFuture<?>[]::new))
-            .whenComplete((done, failure) -> onThread(this::deletionsEnded));
+            .whenCompleteAsync((done, failure) -> deletionsEnded(), new EvenWhenClosed(thread));
     try {
       commit(group, true);
     } catch (RuntimeException | Error e) {
@@ -123,15 +123,6 @@ final class Syncer {
     deleting = !deletions.isEmpty();
     if (deleting) {
       commitDeletions();
-    }
-  }
-
-  /** Whoever ends a commit may be the log's thread, or hold a lock that submitters wait for. */
-  private void onThread(Runnable task) {
-    try {
-      thread.execute(task);
-    } catch (RejectedExecutionException e) {
-      task.run(); // the store is closed: the commits fail
     }
   }
 
