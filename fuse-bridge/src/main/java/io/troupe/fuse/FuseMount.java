@@ -107,6 +107,7 @@ public final class FuseMount implements AutoCloseable {
       for (int i = 1; i < settings.threads(); i++) {
         channels.add(first.another());
       }
+      operations.notifyBy(first);
       Connection connection = Connection.of(path);
       FuseMount mount =
           new FuseMount(path, settings, mounter, connection, operations, pool, channels);

@@ -7,25 +7,33 @@ import io.troupe.lsm.pekko.PersistenceRanges;
 import io.troupe.mrc.namespace.PersistenceIds;
 import io.troupe.mrc.namespace.Table;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 
 /**
  * Everything in a store that belongs to a partition: its part of the namespace, and what its Volume
  * and the Files of it persist.
  */
 public final class PartitionRanges {
+  /** Snapshots count ranges: tables that came later follow all that there was. */
+  private static final Set<Table> FIRST = EnumSet.range(Table.INODE, Table.HEAD);
+
   private PartitionRanges() {}
 
   /** Needs {@code lsm-journal.query-index = off}: its indices belong to the whole store. */
   public static GroupRanges of(PartitionId partition) {
     List<GroupRanges.Owned> owned = new ArrayList<>();
     KeyRange records = KeyRange.prefix(Table.prefixOf(partition));
-    for (Table table : Table.values()) {
+    for (Table table : FIRST) {
       owned.add(new GroupRanges.Owned(table.index(), records));
     }
     owned.addAll(PersistenceRanges.ofId(PersistenceIds.ofVolume(partition)));
     // The second bar ends the partition's number: 1 is not the beginning of 10.
     owned.addAll(PersistenceRanges.ofPrefix(PersistenceIds.prefixOfFiles(partition)));
+    for (Table table : EnumSet.complementOf(EnumSet.copyOf(FIRST))) {
+      owned.add(new GroupRanges.Owned(table.index(), records));
+    }
     return new GroupRanges(owned);
   }
 }

@@ -50,7 +50,10 @@ public final class Protocol {
   /** In which one message has an OSD delete many files, or give many ranges back. */
   public static final int BULK = 13;
 
-  public static final int NEWEST = BULK;
+  /** In which mounts hold delegations, and changes can be watched. */
+  public static final int DELEGATIONS = 14;
+
+  public static final int NEWEST = DELEGATIONS;
 
   private Protocol() {}
 }

@@ -4,6 +4,8 @@ import io.troupe.actors.across.Climbed;
 import io.troupe.actors.across.Share;
 import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.across.Vote;
+import io.troupe.actors.delegation.Recall;
+import io.troupe.actors.delegation.Term;
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.DirectoryCommand;
 import io.troupe.actors.directory.DirectoryNews;
@@ -53,6 +55,8 @@ import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
 import io.troupe.actors.locks.LockWish;
 import io.troupe.actors.locks.LocksTold;
+import io.troupe.actors.notice.Notice;
+import io.troupe.actors.notice.Notices;
 import io.troupe.actors.replica.ByteRange;
 import io.troupe.actors.replica.FormerOsd;
 import io.troupe.actors.replica.MoveStatus;
@@ -300,5 +304,19 @@ public final class ActorsRegistrations implements KryoRegistrations {
         SessionEvent.LocksWanted.class,
         VolumeCommand.FindName.class,
         NameFound.class);
+    r.addAll(
+        600,
+        VolumeCommand.Held.class,
+        VolumeCommand.RenewTerm.class,
+        VolumeCommand.EndTerm.class,
+        Term.class,
+        Recall.class,
+        Recall.Cause.class,
+        SessionEvent.Recalled.class,
+        VolumeCommand.Watch.class,
+        Notices.class,
+        Notice.Entry.class,
+        Notice.Content.class,
+        Notice.Status.class);
   }
 }

@@ -1,6 +1,8 @@
 package io.troupe.actors.session;
 
+import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.VolumeCommand;
 
 /** Told to a client's session. */
@@ -15,4 +17,7 @@ public sealed interface SessionEvent {
    * has and wants, by {@link VolumeCommand.TellLocks}.
    */
   record LocksWanted(FileId file) implements SessionEvent {}
+
+  /** See {@link Recall}. */
+  record Recalled(PartitionId partition, Recall recall) implements SessionEvent {}
 }

@@ -16,13 +16,34 @@ import java.util.Optional;
  *     microseconds since 1970, by the clock of the MRC; 0 where it does not say
  * @param durability of the volume, as far as the client has heard: only with {@link
  *     MetadataDurability#INTERVAL} may the answer come before the disk has the change
+ * @param holder whose delegations are not recalled for it, and who holds what it changes from then
+ *     on; 0 for nobody
+ * @param alone the holder wants to write to the file that it makes or reports of, without telling
+ *     of each write
  */
 public record Attempt(
     OperationId operation,
     boolean again,
     @Added long incarnation,
     @Added long untilMicros,
-    @Added Optional<MetadataDurability> durability) {
+    @Added Optional<MetadataDurability> durability,
+    @Added long holder,
+    @Added boolean alone) {
+  /** Of a client without delegations. */
+  public Attempt(
+      OperationId operation,
+      boolean again,
+      long incarnation,
+      long untilMicros,
+      Optional<MetadataDurability> durability) {
+    this(operation, again, incarnation, untilMicros, durability, 0, false);
+  }
+
+  /** The same, of a holder. */
+  public Attempt heldBy(long by, boolean wantsAlone) {
+    return new Attempt(operation, again, incarnation, untilMicros, durability, by, wantsAlone);
+  }
+
   /** Of a client that does not say by which durability it goes. */
   public Attempt(OperationId operation, boolean again, long incarnation, long untilMicros) {
     this(operation, again, incarnation, untilMicros, Optional.empty());
@@ -45,6 +66,7 @@ public record Attempt(
 
   /** What there is to know when both have come: the client has asked more than once. */
   public Attempt joinedBy(Attempt other) {
-    return new Attempt(operation, true, other.incarnation, other.untilMicros, other.durability);
+    return new Attempt(
+        operation, true, other.incarnation, other.untilMicros, other.durability, holder, alone);
   }
 }

@@ -5,6 +5,7 @@ import io.troupe.actors.across.Share;
 import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.across.Vote;
 import io.troupe.actors.ask.Refusable;
+import io.troupe.actors.delegation.Term;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.Noted;
@@ -17,6 +18,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockWish;
 import io.troupe.actors.locks.LocksTold;
+import io.troupe.actors.notice.Notices;
 import io.troupe.actors.serialization.Added;
 import io.troupe.actors.session.SessionEvent;
 import java.time.Duration;
@@ -116,6 +118,59 @@ public sealed interface VolumeCommand {
    * all that was acknowledged before the question.
    */
   record GetPosition(ActorRef<Result<Long>> replyTo) implements OfMember {}
+
+  // ---- delegations
+
+  /** Who asks holds what the answer shows of this partition from then on, if it has a term. */
+  record Held(long holder, Read read) implements Asked {
+    @Override
+    public ActorRef<? extends Result<?>> replyTo() {
+      return read.replyTo();
+    }
+  }
+
+  /**
+   * Begins a holder's term or makes it longer, and answers recalls.
+   *
+   * @param holder names one mount, in all partitions; not 0
+   * @param number larger with each that the holder sends
+   * @param session gets the recalls
+   * @param most so many delegations it has room for
+   * @param heard numbers of {@link Recall}s
+   * @param done likewise
+   */
+  record RenewTerm(
+      long holder,
+      long number,
+      ActorRef<SessionEvent> session,
+      int most,
+      List<Long> heard,
+      List<Long> done,
+      ActorRef<Result<Term>> replyTo)
+      implements Asked {
+    public RenewTerm {
+      heard = List.copyOf(heard);
+      done = List.copyOf(done);
+    }
+  }
+
+  /**
+   * The holder has nothing any more, and nobody is to wait for it.
+   *
+   * @param number as in {@link RenewTerm}: behind a larger one it does nothing
+   */
+  record EndTerm(long holder, long number, ActorRef<Result<Done>> replyTo) implements Asked {}
+
+  // ---- who watches
+
+  /**
+   * Asks what has changed. From the first such question on the partition keeps its latest notices,
+   * until nobody has asked for a week.
+   *
+   * @param from {@link Notices#next}; 0 for what comes from now on
+   * @param waits for half a second, where there is nothing yet
+   */
+  record Watch(long from, boolean waits, ActorRef<Result<Notices>> replyTo) implements Asked {}
 
   // ---- open files
 
@@ -322,6 +377,7 @@ public sealed interface VolumeCommand {
    * pending: what was written may still be cut off.
    *
    * @param clearPrivileges the write took set-user-id and set-group-id away
+   * @param handsBack it is made for a {@link Recall}, and waits neither for others nor for a cut
    */
   record ReportSize(
       long inode,
@@ -329,8 +385,19 @@ public sealed interface VolumeCommand {
       long sizeBytes,
       FileTime mtime,
       boolean clearPrivileges,
-      ActorRef<Result<Attributes>> replyTo)
-      implements Change {}
+      ActorRef<Result<Attributes>> replyTo,
+      @Added boolean handsBack)
+      implements Change {
+    public ReportSize(
+        long inode,
+        int truncateEpoch,
+        long sizeBytes,
+        FileTime mtime,
+        boolean clearPrivileges,
+        ActorRef<Result<Attributes>> replyTo) {
+      this(inode, truncateEpoch, sizeBytes, mtime, clearPrivileges, replyTo, false);
+    }
+  }
 
   /**
    * Sets an extended attribute: ERANGE for a name of other than 1..255 bytes, E2BIG for a value of
@@ -448,10 +515,20 @@ public sealed interface VolumeCommand {
    * The transaction is decided. Repeated, it changes nothing.
    *
    * @param ticket of the promise, where it is to be kept
+   * @param holder see {@link Attempt#holder}
    */
   record Conclude(
-      TransactionId transaction, long ticket, boolean carryOut, ActorRef<Result<Done>> replyTo)
-      implements Across {}
+      TransactionId transaction,
+      long ticket,
+      boolean carryOut,
+      ActorRef<Result<Done>> replyTo,
+      @Added long holder)
+      implements Across {
+    public Conclude(
+        TransactionId transaction, long ticket, boolean carryOut, ActorRef<Result<Done>> replyTo) {
+      this(transaction, ticket, carryOut, replyTo, 0);
+    }
+  }
 
   /**
    * Whoever has promised and heard nothing asks the transaction's coordinator whether to carry its

@@ -469,6 +469,9 @@ public final class TroupeClient implements AutoCloseable {
     VolumeFileSystem fs =
         new VolumeFileSystem(
             v.id(), cluster, asked.of(v.id()), io, retry, session, Clock.systemUTC(), unsynced);
+    if (consistency == Consistency.STRICT) {
+      fs.offerDelegations();
+    }
     made.complete(fs);
     open.put(fs, session);
     return fs;

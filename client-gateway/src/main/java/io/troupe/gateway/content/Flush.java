@@ -90,11 +90,21 @@ public final class Flush {
 
   /** Others see how far this client has written, whatever is being flushed. */
   public CompletionStage<Result<Done>> publish(OpenInode open) {
+    return publish(open, false);
+  }
+
+  /** The same, for a recall. */
+  public CompletionStage<Result<Done>> handBack(OpenInode open) {
+    return publish(open, true);
+  }
+
+  private CompletionStage<Result<Done>> publish(OpenInode open, boolean handsBack) {
     return open.content()
         .unreported()
         .map(
             known ->
-                report(open.file(), known, false).thenApply(r -> r.map(attributes -> Done.DONE)))
+                report(open.file(), known, false, handsBack)
+                    .thenApply(r -> r.map(attributes -> Done.DONE)))
         .orElseGet(() -> CompletableFuture.completedFuture(OK));
   }
 
@@ -139,7 +149,7 @@ public final class Flush {
                 answer -> carryOut(open, core.rewritten(osd, answer)));
         case FlushStep.Report(KnownContent.Report report, boolean durable) ->
             ask(
-                () -> report(open.file(), report, durable),
+                () -> report(open.file(), report, durable, false),
                 answer -> carryOut(open, core.reported(answer)));
         case FlushStep.SyncMetadata s ->
             ask(
@@ -213,7 +223,7 @@ public final class Flush {
   }
 
   private CompletionStage<Result<Attributes>> report(
-      FileId file, KnownContent.Report known, boolean durable) {
+      FileId file, KnownContent.Report known, boolean durable, boolean handsBack) {
     return mrc.once(
         file.partition(),
         r -> {
@@ -224,7 +234,8 @@ public final class Flush {
                   known.sizeBytes(),
                   known.mtime(),
                   known.clearPrivileges(),
-                  r);
+                  r,
+                  handsBack);
           return durable ? new VolumeCommand.Durable(report) : report;
         });
   }

@@ -10,6 +10,7 @@ import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.XattrMode;
+import io.troupe.gateway.delegation.Delegations;
 import io.troupe.gateway.locks.ClientLocks;
 import java.lang.foreign.MemorySegment;
 import java.time.Clock;
@@ -29,6 +30,11 @@ public interface InodeFileSystem {
   /** The time that files get here for what is done now. */
   default Clock clock() {
     return Clock.systemUTC();
+  }
+
+  /** For who keeps what this answers. */
+  default Delegations delegations() {
+    return Delegations.NONE;
   }
 
   CompletionStage<Result<Attributes>> lookup(long parent, Name name);

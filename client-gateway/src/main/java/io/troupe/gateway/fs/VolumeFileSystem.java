@@ -1,5 +1,6 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.directory.DirectoryCommand;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.VolumeRecord;
@@ -28,6 +29,9 @@ import io.troupe.gateway.content.KeptMemory;
 import io.troupe.gateway.content.OpenInode;
 import io.troupe.gateway.content.Rewrites;
 import io.troupe.gateway.content.Rules;
+import io.troupe.gateway.delegation.Delegations;
+import io.troupe.gateway.delegation.Holder;
+import io.troupe.gateway.delegation.Rule;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.locks.ClientLocks;
@@ -46,6 +50,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
@@ -76,6 +81,10 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private final AttributeCalls attributes;
   private final ContentCalls calls;
   private final ClientLocks locks;
+  private final Flush flush;
+  private final Holder holder;
+  private final SharedContent shared;
+  private volatile boolean takesDelegations;
 
   /**
    * Makes one.
@@ -125,7 +134,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   VolumeFileSystem(
       VolumeId volume,
       ClusterPort cluster,
-      Mrc mrc,
+      Mrc plain,
       StripedIo io,
       Retry retry,
       ActorRef<SessionEvent> session,
@@ -134,19 +143,31 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
       KeptMemory memory) {
     this.volume = volume;
     this.cluster = cluster;
-    this.mrc = mrc;
+    this.files = new Handles((file, d) -> flushes().opened(file, d));
+    this.holder =
+        new Holder(
+            new Holder.Around(
+                ThreadLocalRandom.current().nextLong() | 1,
+                volume,
+                cluster,
+                retry.timer(),
+                clock,
+                this::session,
+                new OpenWrites(files, this::flushes)),
+            EnumSet.allOf(Rule.class));
+    this.mrc = plain.heldBy(holder);
     this.clock = new MrcClock(clock);
     this.partitions = new Partitions(volume, cluster);
     this.usages = new Usages(volume, cluster, partitions, mrc, retry.timer());
     Rewrites rewrites = new Rewrites(io, memory);
-    Flush flush = new Flush(cluster, mrc, retry, io::isThere, rules, rewrites);
+    this.flush = new Flush(cluster, mrc, retry, io::isThere, rules, rewrites);
     this.space = new FileSpace(cluster, mrc);
     this.checker = new Checker(cluster, mrc, volume, retry, io::isThere);
-    this.files = new Handles(flush::opened);
     FileContent content = new FileContent(mrc, io, retry, this.clock, rewrites);
     this.opener =
         new Opener(volume, cluster, mrc, this.clock, retry.timer(), content, flush, files, session);
-    this.attributes = new AttributeCalls(volume, mrc, files, content, flush);
+    this.attributes = new AttributeCalls(volume, mrc, holder, files, content, flush);
+    this.shared = new SharedContent(holder, files, attributes, flush);
     this.calls =
         new ContentCalls(files, content, flush, space, memory, attributes::clearPrivileges);
     this.locks =
@@ -154,6 +175,24 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             new LocksAtMrc(volume, cluster, mrc, opener, files, flush, attributes::get),
             retry.timer());
     opener.atMrc().whenBegunAnew(locks::tellAll);
+  }
+
+  private Flush flushes() {
+    return flush;
+  }
+
+  private ActorRef<SessionEvent> session() {
+    return opener.atMrc().session();
+  }
+
+  /** From now on it takes delegations for whoever {@linkplain Delegations#takeFor has a cache}. */
+  public void offerDelegations() {
+    takesDelegations = true;
+  }
+
+  @Override
+  public Delegations delegations() {
+    return takesDelegations ? holder : Delegations.NONE;
   }
 
   public VolumeId volume() {
@@ -183,6 +222,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     opener.close();
     files.handles().forEach(this::release);
     locks.end();
+    var unused = holder.end();
   }
 
   /** It was closed, and nothing is left to be told to the cluster. */
@@ -210,7 +250,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Attributes>> lookup(long parent, Name name) {
-    return attributes.overlaid(read(parent, r -> new VolumeCommand.Lookup(parent, name, r)));
+    return attributes.lookup(parent, name);
   }
 
   @Override
@@ -249,7 +289,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<byte[]>> getXattr(long inode, Name name) {
-    return read(inode, r -> new VolumeCommand.GetXattr(inode, name, r));
+    return holder.misses(inode, name, isAcl(name))
+        ? CompletableFuture.completedFuture(Result.failed(Errno.ENODATA))
+        : read(inode, r -> new VolumeCommand.GetXattr(inode, name, r));
   }
 
   @Override
@@ -468,6 +510,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   public void heard(SessionEvent event) {
     switch (event) {
       case SessionEvent.LocksWanted(FileId file) -> locks.heard(file.inode());
+      case SessionEvent.Recalled(PartitionId partition, Recall recall) ->
+          holder.recalled(partition, recall);
       case SessionEvent.FileGone(FileId file) -> LOG.info("file={} event=gone", file);
     }
   }
@@ -482,36 +526,40 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Integer>> read(
       long handle, long offset, MemorySegment destination) {
-    return calls.read(handle, offset, destination);
+    return shared.looking(handle, () -> calls.read(handle, offset, destination));
   }
 
   @Override
   public CompletionStage<Result<Integer>> write(
       long handle, long offset, MemorySegment source, boolean clearPrivileges) {
-    return calls.write(handle, offset, source, clearPrivileges);
+    return shared.writing(handle, () -> calls.write(handle, offset, source, clearPrivileges));
   }
 
   @Override
   public CompletionStage<Result<Long>> append(
       long handle, MemorySegment source, boolean clearPrivileges) {
-    return calls.append(handle, source, clearPrivileges);
+    return shared.telling(
+        handle, shared.looking(handle, () -> calls.append(handle, source, clearPrivileges)));
   }
 
   @Override
   public CompletionStage<Result<Done>> allocate(
       long handle, long offset, long length, boolean keepsSize, boolean clearPrivileges) {
-    return calls.allocate(handle, offset, length, keepsSize, clearPrivileges);
+    return shared.telling(
+        handle,
+        shared.looking(
+            handle, () -> calls.allocate(handle, offset, length, keepsSize, clearPrivileges)));
   }
 
   @Override
   public CompletionStage<Result<Done>> punch(
       long handle, long offset, long length, boolean clearPrivileges) {
-    return calls.punch(handle, offset, length, clearPrivileges);
+    return shared.telling(handle, calls.punch(handle, offset, length, clearPrivileges));
   }
 
   @Override
   public CompletionStage<Result<Long>> seek(long handle, long offset, boolean hole) {
-    return calls.seek(handle, offset, hole);
+    return shared.looking(handle, () -> calls.seek(handle, offset, hole));
   }
 
   @Override

@@ -166,9 +166,14 @@ public final class Opener {
               if (created.created()) {
                 clock.answered(asked, created.file().attributes().ctime());
               }
-              return truncate && !created.created()
-                  ? truncateOpened(created.file().attributes().inode(), since)
-                  : opened(created.file(), since);
+              long inode = created.file().attributes().inode();
+              if (created.created() || (!truncate && created.file().xlocs().isEmpty())) {
+                return opened(created.file(), since);
+              }
+              // A read has who writes to it alone asked how far it reaches; a create does not.
+              return truncate
+                  ? truncateOpened(inode, since)
+                  : orClosed(inode, describeAtMrc(inode), since);
             });
   }
 

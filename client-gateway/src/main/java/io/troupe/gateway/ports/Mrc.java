@@ -12,9 +12,11 @@ import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.delegation.Holder;
 import io.troupe.gateway.io.Retry;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -44,6 +46,7 @@ public final class Mrc {
   private final ChangeIds changes;
   private final ServingVolumes serving;
   private final Optional<RelaxedReads> relaxed;
+  private final Supplier<Optional<Holder>> holder;
 
   private Mrc(
       ClusterPort cluster,
@@ -51,13 +54,15 @@ public final class Mrc {
       Supplier<MetadataDurability> durability,
       ChangeIds changes,
       ServingVolumes serving,
-      Optional<RelaxedReads> relaxed) {
+      Optional<RelaxedReads> relaxed,
+      Supplier<Optional<Holder>> holder) {
     this.cluster = cluster;
     this.retry = retry;
     this.durability = durability;
     this.changes = changes;
     this.serving = serving;
     this.relaxed = relaxed;
+    this.holder = holder;
   }
 
   /**
@@ -73,7 +78,8 @@ public final class Mrc {
         () -> durability,
         new ChangeIds(UUID.randomUUID()),
         new ServingVolumes(cluster, retry.timer()),
-        Optional.empty());
+        Optional.empty(),
+        Optional::empty);
   }
 
   /**
@@ -91,7 +97,8 @@ public final class Mrc {
         new ServingVolumes(cluster, retry.timer()),
         Optional.of(
             new RelaxedReads(
-                cluster, retry, staleness, ThreadLocalRandom.current().nextInt(1 << 16))));
+                cluster, retry, staleness, ThreadLocalRandom.current().nextInt(1 << 16))),
+        Optional::empty);
   }
 
   /** The same client with that volume, whose durability is what the directory says. */
@@ -103,7 +110,20 @@ public final class Mrc {
                 .volume(volume)
                 .flatMap(v -> v.policy().durability())
                 .orElseGet(durability);
-    return new Mrc(cluster, retry, ofVolume, changes, serving, relaxed);
+    return new Mrc(cluster, retry, ofVolume, changes, serving, relaxed, holder);
+  }
+
+  /** The same, whose questions and answers a holder hears of while it takes delegations. */
+  public Mrc heldBy(Holder who) {
+    Optional<Holder> taking = Optional.of(who);
+    return new Mrc(
+        cluster,
+        retry,
+        durability,
+        changes,
+        serving,
+        relaxed,
+        () -> who.areTaken() ? taking : Optional.empty());
   }
 
   /** Which begin of a Volume serves. Asks once, as who wants to know it will again. */
@@ -140,7 +160,38 @@ public final class Mrc {
   /** For what does no harm when it is carried out twice. */
   public <T> CompletionStage<Result<T>> ask(
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
-    return noted(partition, retry.whileUnanswered(() -> cluster.askVolume(partition, command)));
+    return noted(partition, retry.whileUnanswered(() -> attempt(partition, command)));
+  }
+
+  private <T> CompletionStage<Result<T>> attempt(
+      PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
+    Optional<Holder> by = holder.get();
+    OptionalLong stamp = by.isPresent() ? by.get().asks(partition) : OptionalLong.empty();
+    if (stamp.isEmpty()) {
+      return cluster.askVolume(partition, command);
+    }
+    CompletableFuture<VolumeCommand.Read> read = new CompletableFuture<>();
+    CompletionStage<Result<T>> answer =
+        cluster.askVolume(
+            partition,
+            r -> {
+              VolumeCommand asked = command.apply(r);
+              if (asked instanceof VolumeCommand.Read c) {
+                read.complete(c);
+                return new VolumeCommand.Held(by.get().id(), c);
+              }
+              return asked;
+            });
+    return answer.thenApply(
+        result -> {
+          if (result instanceof Result.Failed<T> f && f.errno() == Errno.EAGAIN) {
+            by.get().doubt(partition);
+          }
+          if (read.isDone()) {
+            by.get().read(partition, stamp.getAsLong(), read.join(), result);
+          }
+          return result;
+        });
   }
 
   /** The same, as soon as that is so. */
@@ -174,16 +225,19 @@ public final class Mrc {
   public <T> CompletionStage<Result<T>> once(
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand.Repeatable> command) {
     AtomicBoolean opens = new AtomicBoolean();
+    Optional<HeldChange> held = holder.get().map(h -> new HeldChange(h, partition));
     CompletionStage<Result<T>> answer =
         named(
             partition,
+            held,
             attempt ->
                 cluster.askVolume(
                     partition,
                     r -> {
                       VolumeCommand.Repeatable asked = command.apply(r);
                       opens.set(asked instanceof VolumeCommand.OpenFile);
-                      return new VolumeCommand.Once(attempt, asked);
+                      return new VolumeCommand.Once(
+                          held.map(h -> h.of(attempt, asked)).orElse(attempt), asked);
                     }));
     return noted(partition, answer)
         .whenComplete(
@@ -197,8 +251,18 @@ public final class Mrc {
   /** The same of a file. */
   public <T> CompletionStage<Result<T>> once(
       FileId file, BiFunction<Attempt, ActorRef<Result<T>>, FileCommand> command) {
+    Optional<HeldChange> held = holder.get().map(h -> new HeldChange(h, file.partition()));
     CompletionStage<Result<T>> answer =
-        named(file.partition(), attempt -> cluster.askFile(file, r -> command.apply(attempt, r)));
+        named(
+            file.partition(),
+            held,
+            attempt ->
+                cluster.askFile(
+                    file,
+                    r ->
+                        command.apply(
+                            held.map(h -> h.ofTruncate(attempt, file.inode())).orElse(attempt),
+                            r)));
     return answer.whenComplete((result, failure) -> answered(file.partition(), result));
   }
 
@@ -219,7 +283,9 @@ public final class Mrc {
    * answer, may not serve any more, or its clock be another one than it was: that is asked first.
    */
   private <T> CompletionStage<Result<T>> named(
-      PartitionId partition, Function<Attempt, CompletionStage<Result<T>>> ask) {
+      PartitionId partition,
+      Optional<HeldChange> held,
+      Function<Attempt, CompletionStage<Result<T>>> ask) {
     Optional<OperationId> taken = changes.take();
     if (taken.isEmpty()) {
       return CompletableFuture.completedFuture(
@@ -229,14 +295,17 @@ public final class Mrc {
     AtomicBoolean asked = new AtomicBoolean();
     long until = retry.timer().nanos() + beginsWithin().toNanos();
     Function<ServingVolumes.Serving, CompletionStage<Result<T>>> attempt =
-        s ->
-            ask.apply(
-                new Attempt(
-                    id,
-                    asked.getAndSet(true),
-                    s.incarnation(),
-                    s.micros(until),
-                    Optional.of(durability.get())));
+        s -> {
+          Attempt next =
+              new Attempt(
+                  id,
+                  asked.getAndSet(true),
+                  s.incarnation(),
+                  s.micros(until),
+                  Optional.of(durability.get()));
+          held.ifPresent(h -> h.asks(next));
+          return ask.apply(next);
+        };
     return retry
         .whileUnanswered(
             () -> {
@@ -252,7 +321,11 @@ public final class Mrc {
                                   ? CompletableFuture.completedFuture(f.as())
                                   : attempt.apply(r.orThrow().by()));
             })
-        .whenComplete((result, failure) -> changes.giveBack(id));
+        .whenComplete(
+            (result, failure) -> {
+              changes.giveBack(id);
+              held.ifPresent(h -> h.ended(result));
+            });
   }
 
   /**

@@ -84,6 +84,6 @@ final class Create implements Operation {
     if (OpenIn.isExclusive(flags)) {
       session.newFiles().made(file.attributes().inode());
     }
-    opening.reply(r, file, flags);
+    opening.reply(r, name, file, flags);
   }
 }

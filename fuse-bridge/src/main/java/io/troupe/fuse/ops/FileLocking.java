@@ -39,7 +39,7 @@ final class FileLocking {
     CompletableFuture<Result<Done>> locked =
         locks
             .lock(inode, lock, waits, later.unique())
-            .thenCompose(answer -> fresh(later, inode, answer))
+            .thenCompose(answer -> fresh(inode, answer))
             .toCompletableFuture();
     if (wasInterrupted(later.unique())) {
       boolean unused = locks.giveUp(later.unique());
@@ -53,12 +53,12 @@ final class FileLocking {
   }
 
   /** Who had locks until now may have changed the file: the kernel drops what it has of it. */
-  private CompletionStage<Result<Done>> fresh(Later later, long inode, Result<Boolean> answer) {
+  private CompletionStage<Result<Done>> fresh(long inode, Result<Boolean> answer) {
     Result<Done> result = answer.map(anew -> Done.DONE);
     if (!answer.equals(Result.ok(true))) {
       return CompletableFuture.completedFuture(result);
     }
-    later.dropPages(pageDrops, inode, 0);
+    pageDrops.drop(inode, 0);
     return pageDrops.dropped(inode).thenApply(none -> result);
   }
 

@@ -4,6 +4,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.fuse.transport.Answer;
 import io.troupe.fuse.transport.Request;
+import java.util.concurrent.CompletionStage;
 
 /** GETATTR and STATX: attributes of an inode. */
 final class GetAttr implements Operation {
@@ -26,7 +27,14 @@ final class GetAttr implements Operation {
             .fs()
             .getAttributes(inode)
             .thenApply(found -> session.removed().answer(inode, found, Result::ok))
-            .thenCompose(session.spaceTaken()::learn),
+            .thenCompose(session.spaceTaken()::learn)
+            .thenCompose(found -> withoutOldPages(inode, found)),
         attributes);
+  }
+
+  /** It may be asked before a read. */
+  private CompletionStage<Result<Attributes>> withoutOldPages(
+      long inode, Result<Attributes> found) {
+    return session.pageDrops().dropped(inode).thenApply(none -> found);
   }
 }

@@ -27,6 +27,7 @@ final class GetXattr implements Operation {
           session.fs().describe(r.nodeId()),
           (request, text) -> Replies.xattr(request, text.getBytes(StandardCharsets.UTF_8), room));
     } else if (name.equals(NewFiles.CAPABILITIES)
+        && !session.kernel().isCoherent()
         && session.newFiles().hasNoCapabilities(r.nodeId())) {
       r.fail(Errno.ENODATA);
     } else if (name.equals(PlainInodes.ACL)) {
@@ -46,7 +47,9 @@ final class GetXattr implements Operation {
   private void acl(Request r, int room) {
     long inode = r.nodeId();
     Optional<Attributes> now = session.attributes().last(inode);
-    if (session.plainInodes().isOne(now)) {
+    if (session.kernel().isCoherent()) {
+      session.kernel().attributes().givesAcl(inode);
+    } else if (session.plainInodes().isOne(now)) {
       r.fail(Errno.ENODATA);
       return;
     }

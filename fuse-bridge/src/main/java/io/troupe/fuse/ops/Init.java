@@ -88,6 +88,11 @@ final class Init implements Operation {
     return (agreed & flag) != 0;
   }
 
+  /** Whether a reply to SETATTR counts for nothing behind a notification: from Linux 6.16. */
+  boolean ordersSetAttr() {
+    return offer.filter(in -> in.minor() >= 44).isPresent();
+  }
+
   /** For people. */
   String describe() {
     return offer

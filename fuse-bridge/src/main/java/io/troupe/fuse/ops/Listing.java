@@ -70,7 +70,7 @@ final class Listing {
       long at = (long) Request.REPLY_BODY + used;
       if (withAttributes) {
         session.names().given(inode, e.name(), a);
-        Replies.entry(session, r, at, a);
+        Replies.entry(session, r, at, e.name(), a);
         at += EntryOut.BYTES;
       }
       Dirent.write(r.memory(), at, a.inode(), e.cookie(), a.type().direntType(), name);

@@ -5,6 +5,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.fuse.protocol.EntryOut;
+import io.troupe.fuse.protocol.Validity;
 import io.troupe.fuse.transport.Request;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -27,7 +28,7 @@ final class Lookup implements Operation {
         name.equals(SELF)
             ? session.fs().getAttributes(r.nodeId())
             : session.heldOpens().lookup(r.pid(), r.nodeId(), name);
-    if (session.caching().absentEntries().isNone()) {
+    if (session.caching().absentEntries().isNone() && !session.kernel().isCoherent()) {
       r.answer(found, Replies.entry(session, name));
     } else {
       r.answer(
@@ -49,7 +50,15 @@ final class Lookup implements Operation {
     if (found.isPresent()) {
       Replies.entry(session, name).send(r, found.get());
     } else {
-      EntryOut.writeAbsent(r.memory(), Request.REPLY_BODY, session.caching().absentEntries());
+      Validity valid =
+          session.kernel().isCoherent()
+              ? session.kernel().names().give(r.nodeId(), name, 0)
+              : session.caching().absentEntries();
+      if (valid.isNone()) {
+        r.fail(Errno.ENOENT);
+        return;
+      }
+      EntryOut.writeAbsent(r.memory(), Request.REPLY_BODY, valid);
       r.reply(EntryOut.BYTES);
     }
   }

@@ -56,7 +56,11 @@ final class Open implements Operation {
 
   private void reply(Request r, OpenedFile file, int flags) {
     boolean isRead = OpenIn.marksAccess(flags) && session.accessTimes().read(file.attributes());
-    if (isRead || !session.attributes().isWhatWasGiven(file.attributes())) {
+    boolean hasOld =
+        session.kernel().isCoherent()
+            ? isRead && session.kernel().attributes().areValid(r.nodeId())
+            : isRead || !session.attributes().isWhatWasGiven(file.attributes());
+    if (hasOld) {
       r.invalidateAttributes(r.nodeId());
     }
     OpenOut.write(r.memory(), Request.REPLY_BODY, file.handle(), opening.enter(file, flags));

@@ -17,8 +17,9 @@ final class OpenFiles {
     handles.put(handle, readWrite ? inode : NONE);
   }
 
-  void released(long handle) {
-    handles.remove(handle);
+  /** Whether it was there. */
+  boolean released(long handle) {
+    return handles.remove(handle) != null;
   }
 
   /** Whether the kernel may have content of it that nobody has written yet. Looks at all. */

@@ -4,6 +4,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Name;
 import io.troupe.fuse.protocol.EntryOut;
 import io.troupe.fuse.protocol.OpenIn;
 import io.troupe.fuse.protocol.OpenOut;
@@ -82,16 +83,18 @@ final class Opening {
       // There is nothing to wait for at close.
       flags |= OpenOut.NO_FLUSH;
     }
-    if (session.caching().keepPages()
-        && session.pages().opened(opened.attributes(), opened.handle())) {
+    boolean isUnchanged =
+        session.caching().keepPages()
+            && session.pages().opened(opened.attributes(), opened.handle());
+    if (session.kernel().pages().opened(opened.attributes(), isUnchanged)) {
       flags |= OpenOut.KEEP_CACHE;
     }
     return flags;
   }
 
   /** What CREATE and TMPFILE are answered with. */
-  void reply(Request r, OpenedFile file, int flags) {
-    Replies.entry(session, r, Request.REPLY_BODY, file.attributes());
+  void reply(Request r, Name name, OpenedFile file, int flags) {
+    Replies.entry(session, r, Request.REPLY_BODY, name, file.attributes());
     OpenOut.write(
         r.memory(), Request.REPLY_BODY + EntryOut.BYTES, file.handle(), enter(file, flags));
     if (!r.reply(EntryOut.BYTES + OpenOut.BYTES)) {
@@ -101,7 +104,7 @@ final class Opening {
 
   /** The opener was killed before it got the handle. */
   void takeBack(OpenedFile opened) {
-    session.openFiles().released(opened.handle());
+    session.released(opened.attributes().inode(), opened.handle());
     CompletionStage<Result<Done>> unused = session.fs().release(opened.handle());
   }
 }

@@ -4,6 +4,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.fuse.protocol.Opcode;
+import io.troupe.fuse.transport.Channel;
 import io.troupe.fuse.transport.Handler;
 import io.troupe.fuse.transport.Request;
 import io.troupe.gateway.fs.InodeFileSystem;
@@ -41,7 +42,7 @@ public final class Operations implements Handler {
       InodeFileSystem fs, Caching caching, InstantSource clock, boolean setsAccessTimes) {
     session = new Session(fs, caching, clock, setsAccessTimes);
     staleTold = session.heldOpens()::toldStale;
-    init = new Init(caching);
+    init = session.init();
     table[Opcode.INIT] = init;
     table[Opcode.DESTROY] = new Destroy();
     table[Opcode.INTERRUPT] = new Interrupt(session);
@@ -98,6 +99,12 @@ public final class Operations implements Handler {
     }
   }
 
+  /** From now on the kernel is told what others change, by that channel. */
+  public void notifyBy(Channel channel) {
+    session.notifier().begin(channel);
+    session.fs().delegations().takeFor(session.kernel());
+  }
+
   /** True once INIT has been answered. */
   public boolean isReady() {
     return init.isDone();
@@ -111,7 +118,7 @@ public final class Operations implements Handler {
   /** The kernel is told nothing more; false if a thread may still be at it after that time. */
   public boolean isSilentWithin(Duration limit) throws InterruptedException {
     session.end();
-    return session.pageDrops().end(limit.toMillis());
+    return session.notifier().end(limit);
   }
 
   /**
@@ -123,7 +130,7 @@ public final class Operations implements Handler {
     InodeFileSystem fs = session.fs();
     List<CompletableFuture<Result<Done>>> ends = new ArrayList<>();
     for (long handle : session.openFiles().handles()) {
-      session.openFiles().released(handle);
+      boolean unused = session.openFiles().released(handle);
       ends.add(
           fs.flush(handle)
               .thenCompose(flushed -> fs.release(handle).thenApply(released -> flushed))
@@ -131,6 +138,7 @@ public final class Operations implements Handler {
     }
     return CompletableFuture.allOf(ends.toArray(CompletableFuture[]::new))
         .thenCompose(all -> fs.sync())
+        .thenCompose(synced -> fs.delegations().end().thenApply(none -> synced))
         .thenApply(
             synced ->
                 Stream.concat(ends.stream().map(CompletableFuture::join), Stream.of(synced))

@@ -25,7 +25,10 @@ final class Read implements Operation {
     }
     MemorySegment destination = r.memory().asSlice(Request.REPLY_BODY, size);
     r.answer(
-        session.fs().read(handle, offset, destination),
+        session
+            .kernel()
+            .pages()
+            .reading(r.nodeId(), () -> session.fs().read(handle, offset, destination)),
         (request, read) -> request.reply(Objects.checkIndex(read, size + 1)));
   }
 }

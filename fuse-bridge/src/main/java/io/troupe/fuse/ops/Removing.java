@@ -10,6 +10,7 @@ import io.troupe.fuse.transport.Request;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /** What {@link Unlink}, {@link RmDir} and {@link Rename} have in common: a name goes. */
 final class Removing {
@@ -28,11 +29,13 @@ final class Removing {
   }
 
   /** Replies when the name is gone. */
-  void answer(Request r, Optional<Attributes> target, CompletionStage<Result<Done>> removal) {
+  void answer(Request r, Name name, Supplier<CompletionStage<Result<Done>>> removal) {
+    Optional<Attributes> target = target(r.nodeId(), name);
     r.answer(
-        inDirectory(r.nodeId(), removal),
+        inDirectory(r.nodeId(), removal.get()),
         (request, done) -> {
           target.ifPresent(this::removed);
+          session.kernel().names().gone(request.nodeId(), name);
           request.replyDone();
         });
   }

@@ -5,10 +5,12 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.RenameMode;
+import io.troupe.fuse.cache.ShownNames;
 import io.troupe.fuse.protocol.RenameIn;
 import io.troupe.fuse.transport.Request;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 
 /** RENAME: without flags. */
 final class Rename implements Operation {
@@ -30,6 +32,12 @@ final class Rename implements Operation {
     Removing removing = new Removing(session);
     Optional<Attributes> moved = removing.target(r.nodeId(), name);
     Optional<Attributes> there = removing.target(newParent, newName);
+    ShownNames shown = session.kernel().names();
+    Consumer<Optional<Attributes>> forth = shown.moves(r.nodeId(), name, newParent, newName);
+    Consumer<Optional<Attributes>> back =
+        mode == RenameMode.EXCHANGE
+            ? shown.moves(newParent, newName, r.nodeId(), name)
+            : replaced -> shown.gone(r.nodeId(), name);
     CompletionStage<Result<Done>> renamed =
         removing.inDirectory(
             r.nodeId(), session.fs().rename(r.nodeId(), name, newParent, newName, mode));
@@ -38,6 +46,8 @@ final class Rename implements Operation {
         (request, done) -> {
           // The kernel does not ask for what it has renamed itself.
           moved.ifPresent(a -> session.names().given(newParent, newName, a));
+          forth.accept(moved);
+          back.accept(there);
           if (mode == RenameMode.EXCHANGE) {
             there.ifPresent(a -> session.names().given(request.nodeId(), name, a));
           } else if (moved.isPresent() && there.isPresent()) {

@@ -6,6 +6,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.fuse.protocol.AttrOut;
 import io.troupe.fuse.protocol.EntryOut;
+import io.troupe.fuse.protocol.Opcode;
 import io.troupe.fuse.protocol.StatxOut;
 import io.troupe.fuse.protocol.Validity;
 import io.troupe.fuse.protocol.XattrIn;
@@ -13,6 +14,7 @@ import io.troupe.fuse.transport.Answer;
 import io.troupe.fuse.transport.Request;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.util.Optional;
 import java.util.OptionalLong;
 
 /** The replies that several operations give. */
@@ -29,14 +31,13 @@ final class Replies {
   static Answer<Attributes> entry(Session session, Name name) {
     return (r, a) -> {
       session.names().given(r.nodeId(), name, a);
-      entry(session, r, Request.REPLY_BODY, a);
+      entry(session, r, Request.REPLY_BODY, name, a);
       r.reply(EntryOut.BYTES);
     };
   }
 
   /** Writes what the kernel may know of an inode that it has asked for by a name. */
-  static void entry(Session session, Request r, long at, Attributes found) {
-    Caching caching = session.caching();
+  static void entry(Session session, Request r, long at, Name name, Attributes found) {
     Attributes a = session.accessTimes().toldOf(found);
     session.attributes().given(a);
     OptionalLong taken = session.spaceTaken().known(a);
@@ -45,8 +46,22 @@ final class Replies {
         at,
         a,
         taken.orElse(a.sizeBytes()),
-        caching.entries(),
-        taken.isPresent() ? caching.attributes() : Validity.NONE);
+        session.kernel().names().give(r.nodeId(), name, a.inode()),
+        taken.isPresent() ? validity(session, r, found, true) : Validity.NONE);
+  }
+
+  /** Some replies the kernel takes in though it was told meanwhile that they are old. */
+  private static Validity validity(Session session, Request r, Attributes a, boolean isNamed) {
+    boolean mayPassRecall =
+        switch (r.opcode()) {
+          case Opcode.LINK -> true;
+          case Opcode.CREATE -> !a.btime().equals(Optional.of(a.ctime()));
+          case Opcode.SETATTR -> !session.init().ordersSetAttr();
+          default -> false;
+        };
+    return mayPassRecall && session.kernel().isCoherent()
+        ? Validity.NONE
+        : session.kernel().attributes().give(a, isNamed);
   }
 
   static Answer<Attributes> attributes(Session session) {
@@ -63,7 +78,6 @@ final class Replies {
   }
 
   private static Answer<Attributes> attributes(Session session, Layout layout, int bytes) {
-    Caching caching = session.caching();
     return (r, found) -> {
       Attributes a = session.accessTimes().toldOf(found);
       session.attributes().given(a);
@@ -73,7 +87,7 @@ final class Replies {
           Request.REPLY_BODY,
           a,
           taken.orElse(a.sizeBytes()),
-          taken.isPresent() ? caching.attributes() : Validity.NONE);
+          taken.isPresent() ? validity(session, r, found, false) : Validity.NONE);
       r.reply(bytes);
     };
   }

@@ -16,7 +16,6 @@ final class RmDir implements Operation {
   @Override
   public void handle(Request r) {
     Name name = Arguments.name(r, 0);
-    removing.answer(
-        r, removing.target(r.nodeId(), name), session.fs().removeDirectory(r.nodeId(), name));
+    removing.answer(r, name, () -> session.fs().removeDirectory(r.nodeId(), name));
   }
 }

@@ -41,7 +41,7 @@ final class Seek implements Operation {
     if (!session.openFiles().mayBeMapped(inode)) {
       return CompletableFuture.completedFuture(null);
     }
-    r.dropPages(session.pageDrops(), inode, Math.max(0, offset));
+    session.pageDrops().drop(inode, Math.max(0, offset));
     return session.pageDrops().dropped(inode);
   }
 }

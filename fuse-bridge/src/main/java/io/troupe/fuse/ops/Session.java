@@ -1,6 +1,8 @@
 package io.troupe.fuse.ops;
 
 import io.troupe.actors.fs.Attributes;
+import io.troupe.fuse.cache.KernelCache;
+import io.troupe.fuse.transport.Notifier;
 import io.troupe.fuse.transport.PageDrops;
 import io.troupe.gateway.fs.InodeFileSystem;
 import java.time.InstantSource;
@@ -24,15 +26,22 @@ final class Session {
   private final HeldOpens heldOpens;
   private final AccessTimes accessTimes;
   private final SpaceTaken spaceTaken;
-  private final PageDrops pageDrops = new PageDrops();
+  private final Notifier notifier = new Notifier();
+  private final PageDrops pageDrops = new PageDrops(notifier);
+  private final KernelCache kernel;
   private final FileLocking locking;
+  private final Init init;
   private final NewFiles newFiles;
   private final PlainInodes plainInodes;
 
   Session(InodeFileSystem fs, Caching caching, InstantSource clock, boolean setsAccessTimes) {
     this.fs = fs;
     this.caching = caching;
+    this.init = new Init(caching);
     this.clock = clock;
+    this.kernel =
+        new KernelCache(
+            fs.delegations(), notifier, pageDrops, caching.entries(), caching.attributes());
     Executor soon = CompletableFuture.delayedExecutor(SOON_MILLIS, TimeUnit.MILLISECONDS);
     this.spaceTaken = new SpaceTaken(fs, clock);
     this.heldOpens = new HeldOpens(fs, soon);
@@ -44,6 +53,10 @@ final class Session {
 
   InodeFileSystem fs() {
     return fs;
+  }
+
+  Init init() {
+    return init;
   }
 
   Caching caching() {
@@ -94,6 +107,21 @@ final class Session {
 
   FileLocking locking() {
     return locking;
+  }
+
+  Notifier notifier() {
+    return notifier;
+  }
+
+  KernelCache kernel() {
+    return kernel;
+  }
+
+  /** The kernel has a handle no more, or has never got it. */
+  void released(long inode, long handle) {
+    if (openFiles.released(handle)) {
+      kernel.pages().released(inode);
+    }
   }
 
   PageDrops pageDrops() {

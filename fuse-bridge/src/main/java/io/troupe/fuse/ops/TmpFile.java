@@ -38,7 +38,7 @@ final class TmpFile implements Operation {
           session.newFiles().made(a.inode());
           // Nobody else has removed it: who opens it by its number means this one.
           session.removed().removed(a, a.ctime());
-          opening.reply(request, file, flags);
+          opening.reply(request, Name.NONE, file, flags);
         });
   }
 }

@@ -16,6 +16,6 @@ final class Unlink implements Operation {
   @Override
   public void handle(Request r) {
     Name name = Arguments.name(r, 0);
-    removing.answer(r, removing.target(r.nodeId(), name), session.fs().unlink(r.nodeId(), name));
+    removing.answer(r, name, () -> session.fs().unlink(r.nodeId(), name));
   }
 }

@@ -37,12 +37,27 @@ final class Write implements Operation {
         kills && session.attributes().last(inode).filter(a -> takesSetGid(r, a)).isPresent();
     if (WriteIn.appends(m, r.body())) {
       r.answer(
-          withoutSetGid(inode, takesSetGid, () -> session.fs().append(handle, source, kills)),
+          session
+              .kernel()
+              .pages()
+              .writing(
+                  inode,
+                  () ->
+                      withoutSetGid(
+                          inode, takesSetGid, () -> session.fs().append(handle, source, kills))),
           (request, at) -> replyAppended(request, offset, at, size, kills, takesSetGid));
     } else {
       r.answer(
-          withoutSetGid(
-              inode, takesSetGid, () -> session.fs().write(handle, offset, source, kills)),
+          session
+              .kernel()
+              .pages()
+              .writing(
+                  inode,
+                  () ->
+                      withoutSetGid(
+                          inode,
+                          takesSetGid,
+                          () -> session.fs().write(handle, offset, source, kills))),
           (request, written) -> reply(request, offset, written, kills, takesSetGid));
     }
   }
@@ -75,7 +90,7 @@ final class Write implements Operation {
   private void replyAppended(
       Request r, long offset, long at, int size, boolean kills, boolean takesSetGid) {
     if (at != offset) {
-      r.dropPages(session.pageDrops(), r.nodeId(), Math.min(at, offset));
+      session.pageDrops().drop(r.nodeId(), Math.min(at, offset));
     }
     reply(r, at, size, kills, takesSetGid);
   }

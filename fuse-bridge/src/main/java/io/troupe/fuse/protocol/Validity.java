@@ -1,6 +1,7 @@
 package io.troupe.fuse.protocol;
 
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 
 /**
  * For how long the kernel may use an answer without asking again.
@@ -13,6 +14,14 @@ public record Validity(long seconds, int nanos) {
 
   public static Validity of(Duration duration) {
     return new Validity(duration.toSeconds(), duration.toNanosPart());
+  }
+
+  public static Validity ofNanos(long nanos) {
+    return of(Duration.ofNanos(nanos));
+  }
+
+  public long toNanos() {
+    return TimeUnit.SECONDS.toNanos(Math.min(seconds, Integer.MAX_VALUE)) + nanos;
   }
 
   public boolean isNone() {

@@ -18,11 +18,6 @@ public record Later(Channel channel, long unique) {
     return reply(0);
   }
 
-  /** As {@link Request#dropPages}. */
-  public void dropPages(PageDrops drops, long inode, long from) {
-    drops.drop(channel, inode, from);
-  }
-
   public void fail(Errno errno) {
     boolean unused = reply(-errno.code());
   }

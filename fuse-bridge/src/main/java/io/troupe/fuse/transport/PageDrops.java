@@ -1,22 +1,14 @@
 package io.troupe.fuse.transport;
 
-import io.troupe.fuse.libc.CallState;
-import io.troupe.fuse.protocol.InvalInodeOut;
-import io.troupe.fuse.protocol.ReplyHeader;
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
-import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.ThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Has the kernel drop pages that it took for a file's and that are not. It waits for each page that
- * a READ or WRITE is under way for, and these for a reader of this mount: so that is done by a
- * thread of its own, behind the reply. Thread-safe.
+ * a READ or WRITE is under way for, and these for a reader of this mount: so that is done behind
+ * the reply. Thread-safe.
  */
 public final class PageDrops {
   private static final class Drop {
@@ -25,70 +17,51 @@ public final class PageDrops {
     private final CompletableFuture<Void> done = new CompletableFuture<>();
   }
 
+  private final Notifier notifier;
+
   /** The last of each inode. A file has at most one more, which is begun. */
-  private final Map<Long, Drop> last = new HashMap<>();
+  private final Map<Long, Drop> last = new ConcurrentHashMap<>();
 
-  private final ThreadPoolExecutor thread =
-      new ThreadPoolExecutor(
-          1,
-          1,
-          10,
-          TimeUnit.SECONDS,
-          new LinkedBlockingQueue<>(),
-          Thread.ofPlatform().daemon().name("fuse-pages").factory(),
-          new ThreadPoolExecutor.DiscardPolicy()); // After the end the kernel has no pages.
-
-  public PageDrops() {
-    thread.allowCoreThreadTimeOut(true);
+  public PageDrops(Notifier notifier) {
+    this.notifier = notifier;
   }
 
-  /** All behind that offset, and the attributes with them. */
-  void drop(Channel channel, long inode, long from) {
-    Drop d;
+  /** All behind that offset, and the attributes with them, some time after this call. */
+  public void drop(long inode, long from) {
+    Drop d = new Drop();
+    CompletionStage<Void> before;
     synchronized (this) {
       Drop there = last.get(inode);
       if (there != null && !there.begun) {
         there.from = Math.min(there.from, from);
         return;
       }
-      d = new Drop();
+      before = dropped(inode);
       d.from = from;
       last.put(inode, d);
     }
-    thread.execute(() -> send(channel, inode, d));
+    var unused =
+        before
+            .thenCompose(none -> notifier.pages(inode, () -> begin(d)))
+            .whenComplete(
+                (none, failure) -> {
+                  last.remove(inode, d);
+                  d.done.complete(null);
+                });
+  }
+
+  private synchronized long begin(Drop d) {
+    d.begun = true;
+    return d.from;
+  }
+
+  public boolean isDropping(long inode) {
+    return last.containsKey(inode);
   }
 
   /** Completes when the kernel has none of the pages of an inode that it was to drop by now. */
-  public synchronized CompletionStage<Void> dropped(long inode) {
+  public CompletionStage<Void> dropped(long inode) {
     Drop d = last.get(inode);
     return d == null ? CompletableFuture.completedFuture(null) : d.done;
-  }
-
-  private void send(Channel channel, long inode, Drop d) {
-    long from;
-    synchronized (this) {
-      d.begun = true;
-      from = d.from;
-    }
-    try (Arena arena = Arena.ofConfined()) {
-      int bytes = ReplyHeader.BYTES + InvalInodeOut.BYTES;
-      MemorySegment m = arena.allocate(bytes, Long.BYTES);
-      ReplyHeader.write(m, 0, bytes, InvalInodeOut.CODE, 0);
-      InvalInodeOut.write(m, ReplyHeader.BYTES, inode, from);
-      // ENOENT: the kernel has forgotten the inode, and its pages.
-      int unused =
-          channel.send(m.address(), bytes, CallState.in(arena.allocate(CallState.BYTES, 8)));
-    } finally {
-      synchronized (this) {
-        last.remove(inode, d);
-      }
-      d.done.complete(null);
-    }
-  }
-
-  /** Sends nothing more. True when no thread uses a channel any more. */
-  public boolean end(long millis) throws InterruptedException {
-    thread.shutdown();
-    return thread.awaitTermination(millis, TimeUnit.MILLISECONDS);
   }
 }

@@ -175,17 +175,6 @@ public final class Request {
     }
   }
 
-  /**
-   * Has the kernel drop what it has of a file behind that offset, some time after this call. To be
-   * called before the reply.
-   */
-  public void dropPages(PageDrops drops, long inode, long from) {
-    Channel c = channel;
-    if (c != null) {
-      drops.drop(c, inode, from);
-    }
-  }
-
   /** The reply, for when it is given long after the memory is needed for others. */
   public Later later() {
     return new Later(Objects.requireNonNull(channel, "no request to reply to"), unique);

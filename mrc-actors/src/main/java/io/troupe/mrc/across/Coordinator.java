@@ -109,7 +109,7 @@ public final class Coordinator {
         .forEach(
             (id, decision) -> {
               if (!concluding.contains(id)) {
-                decided(id, decision, () -> {});
+                decided(id, decision, 0, () -> {});
               }
             });
   }
@@ -139,7 +139,7 @@ public final class Coordinator {
   }
 
   /** All do their shares; then the decision is forgotten. */
-  void decided(TransactionId id, Decision decision, Runnable done) {
+  void decided(TransactionId id, Decision decision, long holder, Runnable done) {
     undecided.remove(id);
     concluding.add(id);
     if (decision.stakes().isEmpty()) {
@@ -150,16 +150,22 @@ public final class Coordinator {
     }
     Set<Integer> open = new HashSet<>();
     decision.stakes().forEach(s -> open.add(s.partition()));
-    decision.stakes().forEach(s -> conclude(id, s, open, done, FIRST_PAUSE));
+    decision.stakes().forEach(s -> conclude(id, s, holder, open, done, FIRST_PAUSE));
   }
 
   private void conclude(
-      TransactionId id, Decision.Stake stake, Set<Integer> open, Runnable done, Duration pause) {
+      TransactionId id,
+      Decision.Stake stake,
+      long holder,
+      Set<Integer> open,
+      Runnable done,
+      Duration pause) {
     peers.conclude(
         stake.partition(),
         id,
         stake.ticket(),
         true,
+        holder,
         result -> {
           if (!(result instanceof Result.Ok<?>)) {
             Duration next = pause.multipliedBy(2);
@@ -169,6 +175,7 @@ public final class Coordinator {
                     conclude(
                         id,
                         stake,
+                        holder,
                         open,
                         done,
                         next.compareTo(LONGEST_PAUSE) < 0 ? next : LONGEST_PAUSE));

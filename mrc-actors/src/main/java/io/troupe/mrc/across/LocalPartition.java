@@ -1,6 +1,7 @@
 package io.troupe.mrc.across;
 
 import io.troupe.actors.errors.Result;
+import io.troupe.mrc.delegation.Author;
 import io.troupe.mrc.namespace.Namespace;
 import io.troupe.mrc.namespace.NamespaceChange;
 import java.time.Duration;
@@ -19,7 +20,13 @@ public interface LocalPartition {
    * Changes records, in one commit, and answers when it is on the disk. EAGAIN where it is not
    * known whether that was done; any other failure says that it was not.
    */
-  <T> void change(Function<NamespaceChange, Result<T>> change, Consumer<Result<T>> answer);
+  <T> void change(
+      Author author, Function<NamespaceChange, Result<T>> change, Consumer<Result<T>> answer);
+
+  /** The same of what no client sees. */
+  default <T> void change(Function<NamespaceChange, Result<T>> change, Consumer<Result<T>> answer) {
+    change(Author.NOBODY, change, answer);
+  }
 
   /** Whether the disk has room for more than what frees some. */
   boolean hasRoom();

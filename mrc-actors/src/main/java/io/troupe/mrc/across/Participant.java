@@ -6,6 +6,7 @@ import io.troupe.actors.across.Vote;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.mrc.delegation.Author;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -60,8 +61,9 @@ public final class Participant {
   }
 
   public void conclude(
-      TransactionId id, long ticket, boolean carryOut, Consumer<Result<Done>> answer) {
+      TransactionId id, long ticket, boolean carryOut, long holder, Consumer<Result<Done>> answer) {
     local.change(
+        new Author(holder, carryOut ? Author.Waits.FOR_ANY : Author.Waits.FOR_ITS_OWN),
         n -> n.conclude(id, ticket, carryOut),
         result -> {
           answer.accept(result);
@@ -83,7 +85,7 @@ public final class Participant {
                 ticket,
                 verdict -> {
                   if (verdict instanceof Result.Ok<Boolean>(Boolean carryOut)) {
-                    conclude(id, ticket, carryOut, done -> {});
+                    conclude(id, ticket, carryOut, 0, done -> {});
                   }
                 });
           }

@@ -30,6 +30,7 @@ public interface Peers {
       TransactionId id,
       long ticket,
       boolean carryOut,
+      long holder,
       Consumer<Result<Done>> answer);
 
   /** Asks the coordinator of the transaction. */

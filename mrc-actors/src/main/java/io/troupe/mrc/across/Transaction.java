@@ -4,6 +4,7 @@ import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.volume.Attempt;
+import io.troupe.mrc.delegation.Author;
 import io.troupe.mrc.namespace.Decision;
 import io.troupe.mrc.namespace.NamespaceChange;
 import io.troupe.mrc.namespace.Outcome;
@@ -86,6 +87,10 @@ final class Transaction {
         && attempt.filter(a -> a.isOver(Instant.ofEpochMilli(now))).isEmpty();
   }
 
+  private Author author() {
+    return attempt.map(Author::of).orElse(Author.NOBODY);
+  }
+
   private boolean isAskedAgain() {
     return attempt.filter(Attempt::again).isPresent();
   }
@@ -98,6 +103,7 @@ final class Transaction {
             ? task::apply
             : n -> Result.failed(Errno.ENOSPC, "the MRC's disk is full");
     local.change(
+        author(),
         n -> {
           if (!isWanted()) {
             return Result.failed(Errno.EAGAIN, "nobody waits for " + task);
@@ -135,6 +141,7 @@ final class Transaction {
             peers,
             id,
             attempt.map(Attempt::operation),
+            author().holder(),
             plan,
             this::isWanted,
             local.millis() + time,
@@ -144,7 +151,8 @@ final class Transaction {
                 if (plan.isSeenAtOnce()) {
                   answer(Result.ok(value));
                 }
-                coordinator.decided(id, decision, () -> answer(Result.ok(value)));
+                coordinator.decided(
+                    id, decision, author().holder(), () -> answer(Result.ok(value)));
               }
 
               @Override

@@ -8,6 +8,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.OperationId;
+import io.troupe.mrc.delegation.Author;
 import io.troupe.mrc.namespace.Decided;
 import io.troupe.mrc.namespace.Decision;
 import io.troupe.mrc.namespace.NamespaceChange;
@@ -67,6 +68,7 @@ final class Trial {
   private final Peers peers;
   private final TransactionId id;
   private final Optional<OperationId> operation;
+  private final long holder;
   private final Plan plan;
   private final End end;
   private final Map<Integer, List<Share>> promised;
@@ -93,6 +95,7 @@ final class Trial {
       Peers peers,
       TransactionId id,
       Optional<OperationId> operation,
+      long holder,
       Plan plan,
       BooleanSupplier wanted,
       long until,
@@ -101,6 +104,7 @@ final class Trial {
     this.peers = peers;
     this.id = id;
     this.operation = operation;
+    this.holder = holder;
     this.plan = plan;
     this.wanted = wanted;
     this.until = until;
@@ -257,6 +261,7 @@ final class Trial {
     Outcome.Value value =
         new Outcome.Value(plan.inode() == Share.MADE ? made : plan.inode(), false);
     local.change(
+        new Author(holder, Author.Waits.FOR_ITS_OWN),
         n -> {
           // The disk may have stood still since: who was told that it failed must not find it done.
           bound = n.isDecided(id);
@@ -331,6 +336,6 @@ final class Trial {
   private void release() {
     over = true;
     // Who does not hear of it asks for the verdict.
-    promised.keySet().forEach(p -> peers.conclude(p, id, 0, false, done -> {}));
+    promised.keySet().forEach(p -> peers.conclude(p, id, 0, false, 0, done -> {}));
   }
 }

@@ -48,6 +48,9 @@ record AttributeUpdates(TreeChange tree, FileTime now) {
         change.newFileReplicas() == 0
             ? changed
             : changed.withNewFileReplicas(change.newFileReplicas()));
+    if (!next.ctime().equals(a.ctime())) { // else it was only read
+      tree.effects().status(inode);
+    }
     return Result.ok(next);
   }
 

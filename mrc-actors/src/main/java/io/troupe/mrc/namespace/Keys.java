@@ -18,6 +18,7 @@ import java.util.UUID;
  *   OUTCOME                          | volume uuid (16) | partition (2) | client (16) | place (2) |
  *   HOLD                             | volume uuid (16) | inode (8) | name (0..255) |
  *   INTENT, DECISION                 | volume uuid (16) | partition (2) | since (8) | coordinator (2) | nonce (8) |
+ *   HOLDER, FEED                     | volume uuid (16) | partition (2) | holder or number (8) |
  *   HEAD                             | volume uuid (16) | partition (2) |
  * </pre>
  *
@@ -52,6 +53,14 @@ final class Keys {
 
   byte[] head(PartitionId partition) {
     return start(2).putShort((short) partition.number()).array();
+  }
+
+  byte[] numbered(PartitionId partition, long number) {
+    return start(10).putShort((short) partition.number()).putLong(number).array();
+  }
+
+  static long numberIn(byte[] key) {
+    return ByteBuffer.wrap(key).getLong(VOLUME_BYTES + 2);
   }
 
   byte[] outcome(PartitionId partition, UUID client, int place) {

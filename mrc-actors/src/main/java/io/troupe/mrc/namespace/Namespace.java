@@ -271,6 +271,11 @@ public final class Namespace {
     return tree.isLocked(inode);
   }
 
+  /** Who may have delegations. */
+  public List<Long> holders() {
+    return tree.holders();
+  }
+
   /** Whether there is a volume. */
   public boolean isInitialized() {
     return tree.head().isPresent();

@@ -14,6 +14,7 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.notice.Notices;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.CreatedFile;
@@ -45,6 +46,7 @@ public final class NamespaceChange {
   private final Xattrs xattrs;
   private final Promises promises;
   private final TreeChange tree;
+  private final Feed feed;
   private final FileTime now;
 
   /**
@@ -81,6 +83,7 @@ public final class NamespaceChange {
       LongPredicate mayBeOpen) {
     this.tree = new TreeChange(partition, overlay);
     this.now = now;
+    this.feed = new Feed(partition, overlay, now);
     this.life = new VolumeLife(tree, now);
     this.creation = new Creation(tree, now, placement, directories);
     this.removal = new Removal(tree, now, mayBeOpen);
@@ -104,6 +107,39 @@ public final class NamespaceChange {
   /** Files whose objects are to be deleted since these operations. */
   public List<Tree.Garbage> discarded() {
     return removal.discarded();
+  }
+
+  // ---- who holds something, and who watches
+
+  /**
+   * To be called after each operation; returns the {@link io.troupe.actors.delegation.Subjects}
+   * that it has changed.
+   */
+  public List<Long> ended() {
+    return tree.effects().end(tree, now, feed);
+  }
+
+  /** Remembers that somebody may have delegations; ENOENT where the volume is not to stay. */
+  public Result<Done> addHolder(long holder) {
+    if (!tree.takesNames()) {
+      return gone();
+    }
+    tree.noteHolder(holder, true);
+    return Namespace.done();
+  }
+
+  public Result<Done> removeHolder(long holder) {
+    tree.noteHolder(holder, false);
+    return Namespace.done();
+  }
+
+  /** See {@link io.troupe.actors.volume.VolumeCommand.Watch}. */
+  public Result<Notices> watch(long from) {
+    return tree.takesNames() ? Result.ok(feed.watch(from)) : gone();
+  }
+
+  private static <T> Result<T> gone() {
+    return Result.failed(Errno.ENOENT, "the volume is being removed");
   }
 
   // ---- what clients ask for more than once
@@ -136,7 +172,7 @@ public final class NamespaceChange {
   }
 
   /** Not for clients: the change is to wait, or to be made together with other partitions. */
-  private static boolean isInterim(Errno errno) {
+  public static boolean isInterim(Errno errno) {
     return errno == Errno.EAGAIN || errno == Errno.EBUSY || errno == Errno.EXDEV;
   }
 

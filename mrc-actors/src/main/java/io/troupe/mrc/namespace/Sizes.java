@@ -111,7 +111,7 @@ record Sizes(TreeChange tree, FileTime now) {
       return Namespace.failure(found);
     }
     if (r.pendingCut().isPresent() && r.attributes().truncateEpoch() == epoch) {
-      tree.put(r.toCut(OptionalLong.empty()));
+      tree.putUnseen(r.toCut(OptionalLong.empty()));
     }
     return Result.ok(r.attributes());
   }
@@ -127,7 +127,7 @@ record Sizes(TreeChange tree, FileTime now) {
     if (before.isPresent() && before.get().version() != view) {
       return Result.failed(Errno.EAGAIN, "inode " + inode + " has moved meanwhile");
     }
-    before.ifPresent(x -> tree.put(r.locatedAt(x.moved(from, to))));
+    before.ifPresent(x -> tree.putUnseen(r.locatedAt(x.moved(from, to))));
     return Namespace.done();
   }
 
@@ -149,6 +149,7 @@ record Sizes(TreeChange tree, FileTime now) {
 
   private void resized(InodeRecord before, InodeRecord after) {
     tree.put(after);
+    tree.effects().content(after.attributes().inode());
     long change = after.attributes().sizeBytes() - before.attributes().sizeBytes();
     if (change != 0) {
       tree.put(tree.head().orElseThrow().counted(0, change));

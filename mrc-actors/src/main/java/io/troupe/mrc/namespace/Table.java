@@ -25,7 +25,11 @@ public enum Table {
   /** volume, partition, transaction → who has yet to do what the partition has decided. */
   DECISION("mrc.decision"),
   /** volume, partition → policy and counters. */
-  HEAD("mrc.head");
+  HEAD("mrc.head"),
+  /** volume, partition, holder → 1: it may have delegations. */
+  HOLDER("mrc.holder"),
+  /** volume, partition, number → see {@link Feed}. */
+  FEED("mrc.feed");
 
   private final String index;
 

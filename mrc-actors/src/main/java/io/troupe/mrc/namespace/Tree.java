@@ -52,6 +52,16 @@ public class Tree {
     return head().filter(h -> !h.removing()).isPresent();
   }
 
+  List<Long> holders() {
+    List<Long> all = new ArrayList<>();
+    records.scan(
+        Table.HOLDER,
+        keys.firstOf(partition),
+        keys.endOf(partition),
+        (key, value) -> all.add(Keys.numberIn(key)));
+    return all;
+  }
+
   Optional<InodeRecord> inode(long inode) {
     return isHere(inode)
         ? records.get(Table.INODE, keys.inode(inode)).map(v -> InodeCodec.decode(inode, v))

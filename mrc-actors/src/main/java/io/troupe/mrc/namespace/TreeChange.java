@@ -13,6 +13,7 @@ import java.util.Optional;
 /** Typed changes of the records of one partition. */
 final class TreeChange extends Tree {
   private final Overlay overlay;
+  private final Effects effects = new Effects();
 
   TreeChange(PartitionId partition, Overlay overlay) {
     super(partition, overlay);
@@ -24,7 +25,18 @@ final class TreeChange extends Tree {
     return overlay.bytes();
   }
 
+  /** Of the operation under way. */
+  Effects effects() {
+    return effects;
+  }
+
   void put(InodeRecord r) {
+    effects.inode(r.attributes().inode());
+    putUnseen(r);
+  }
+
+  /** With the attributes that it had: nobody's delegation is concerned. */
+  void putUnseen(InodeRecord r) {
     overlay.put(Table.INODE, keys.inode(r.attributes().inode()), InodeCodec.encode(r));
   }
 
@@ -48,12 +60,14 @@ final class TreeChange extends Tree {
       return false;
     }
     put(directory, new Dentry(first + ordinal, inode, name));
+    effects.entry(directory, name, 0, inode);
     return true;
   }
 
   /** Lets an entry that is there lead to another inode. */
   void redirect(long directory, Dentry entry, long inode) {
     put(directory, new Dentry(entry.cookie(), inode, entry.name()));
+    effects.entry(directory, entry.name(), entry.inode(), inode);
   }
 
   private void put(long directory, Dentry d) {
@@ -70,6 +84,7 @@ final class TreeChange extends Tree {
       put(directory, new Dentry(entry.cookie(), moved.inode(), moved.name()));
     }
     overlay.delete(Table.DENTRY, keys.dentry(directory, last));
+    effects.entry(directory, entry.name(), entry.inode(), 0);
   }
 
   void putXattr(long inode, Name name, byte[] value) {
@@ -86,6 +101,7 @@ final class TreeChange extends Tree {
       removeXattr(inode, name);
     }
     overlay.delete(Table.INODE, keys.inode(inode));
+    effects.inode(inode);
   }
 
   void markOrphan(long inode) {
@@ -163,6 +179,14 @@ final class TreeChange extends Tree {
     overlay.delete(Table.DECISION, keys.transaction(partition, id));
   }
 
+  void noteHolder(long holder, boolean isOne) {
+    if (isOne) {
+      overlay.put(Table.HOLDER, keys.numbered(partition, holder), new byte[] {1});
+    } else {
+      overlay.delete(Table.HOLDER, keys.numbered(partition, holder));
+    }
+  }
+
   void addGarbage(long inode, XLocSet xlocs) {
     overlay.put(Table.GARBAGE, keys.inode(inode), XLocCodec.encode(xlocs));
   }
@@ -188,6 +212,8 @@ final class TreeChange extends Tree {
           Table.ORPHAN,
           Table.HANDED,
           Table.OUTCOME,
+          Table.HOLDER,
+          Table.FEED,
           Table.INODE
         }) {
       int limit = max - removed;

@@ -57,7 +57,7 @@ record Xattrs(TreeChange tree, FileTime now) {
       return Result.failed(Errno.ENOSPC, "inode " + inode + " has too many attributes");
     }
     tree.putXattr(inode, name, value);
-    tree.put(r.linked(0, now));
+    put(r);
     return Namespace.done();
   }
 
@@ -83,7 +83,7 @@ record Xattrs(TreeChange tree, FileTime now) {
       return put(changed, name, old, value);
     }
     old.ifPresent(there -> tree.removeXattr(a.inode(), name));
-    tree.put(changed.linked(0, now));
+    put(changed);
     return Namespace.done();
   }
 
@@ -100,7 +100,12 @@ record Xattrs(TreeChange tree, FileTime now) {
       return Acl.isName(name) ? Namespace.done() : Result.failed(Errno.ENODATA);
     }
     tree.removeXattr(inode, name);
-    tree.put(r.linked(0, now));
+    put(r);
     return Namespace.done();
+  }
+
+  private void put(InodeRecord changed) {
+    tree.put(changed.linked(0, now));
+    tree.effects().status(changed.attributes().inode());
   }
 }

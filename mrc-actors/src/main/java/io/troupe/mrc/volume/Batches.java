@@ -6,6 +6,7 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.pekko.RecordChange;
+import io.troupe.mrc.delegation.Grants;
 import io.troupe.mrc.namespace.NamespaceChange;
 import io.troupe.mrc.namespace.Overlay;
 import io.troupe.mrc.namespace.Records;
@@ -51,7 +52,7 @@ final class Batches {
   }
 
   /** What batches have to know of open files, and tell. */
-  interface Holders {
+  interface Openers {
     /** The next batch is being built. */
     void batchBegins();
 
@@ -74,7 +75,9 @@ final class Batches {
   private final Tenure tenure;
   private final Clock clock;
   private final Attempts attempts;
-  private final Holders holders;
+  private final Openers openers;
+  private final Grants grants;
+  private final Runnable announced;
   private final Port port;
   private final DiskLag lag;
   private final Damage damage;
@@ -103,6 +106,7 @@ final class Batches {
    * None yet, and nothing certain.
    *
    * @param placing the OSDs of a new file
+   * @param announced is run when there are new notices
    */
   Batches(
       PartitionId partition,
@@ -113,7 +117,9 @@ final class Batches {
       Tenure tenure,
       Clock clock,
       Attempts attempts,
-      Holders holders,
+      Openers openers,
+      Grants grants,
+      Runnable announced,
       Port port) {
     this.partition = partition;
     this.settings = settings;
@@ -123,7 +129,9 @@ final class Batches {
     this.tenure = tenure;
     this.clock = clock;
     this.attempts = attempts;
-    this.holders = holders;
+    this.openers = openers;
+    this.grants = grants;
+    this.announced = announced;
     this.port = port;
     this.lag = new DiskLag(settings.durability());
     this.damage = new Damage(partition);
@@ -257,10 +265,10 @@ final class Batches {
       Instant now = clock.instant();
       Room room = port.room();
       Overlay overlay = new Overlay(records);
-      holders.batchBegins();
+      openers.batchBegins();
       NamespaceChange change =
           new NamespaceChange(
-              partition, overlay, FileTime.of(now), placing, directories, holders::mayBeOpen);
+              partition, overlay, FileTime.of(now), placing, directories, openers::mayBeOpen);
       List<QueuedChange<?>> batch = new ArrayList<>();
       boolean damaged = false;
       List<Runnable> batchAnswers = new ArrayList<>();
@@ -277,7 +285,7 @@ final class Batches {
           continue;
         }
         try {
-          batchAnswers.add(operation.apply(change, room));
+          batchAnswers.add(operation.apply(change, room, grants, this::guarded));
         } catch (StoreException e) {
           damaged = true;
           beginAnewWithout(operation, batch, damage.met(e));
@@ -291,11 +299,14 @@ final class Batches {
         continue;
       }
       for (long inode : change.unlinked()) {
-        batchAnswers.add(() -> holders.unlinked(inode));
+        batchAnswers.add(() -> openers.unlinked(inode));
       }
       List<Tree.Garbage> discarded = change.discarded();
       if (!discarded.isEmpty()) {
         batchAnswers.add(() -> port.discarded(discarded));
+      }
+      if (overlay.changes(Table.FEED)) {
+        batchAnswers.add(announced);
       }
       inFlight = batch;
       holdsChange = overlay.changes(Table.HOLD);
@@ -304,7 +315,7 @@ final class Batches {
         answer();
         continue;
       }
-      holders.goWithBatch(discarded.stream().map(Tree.Garbage::inode).collect(Collectors.toSet()));
+      openers.goWithBatch(discarded.stream().map(Tree.Garbage::inode).collect(Collectors.toSet()));
       port.commit(lag.event(tenure.logEpoch(), changesOf(overlay), reclaims, sync));
     }
   }
@@ -315,7 +326,7 @@ final class Batches {
       attempts.waits(operation);
       pending.addFirst(operation);
     }
-    holders.batchEnded();
+    ended();
     failed.fail(tenure.handsOver() ? Errno.EAGAIN : Errno.EIO, why);
   }
 
@@ -339,20 +350,24 @@ final class Batches {
 
   /** What the answers ask for waits until all are given: the next batch has to know all opens. */
   private void answer() {
-    for (Runnable answer : answers) {
-      try {
-        answer.run();
-      } catch (StoreException e) {
-        damage.met(e); // the others are waited for, too; who hears nothing asks again
-      }
-    }
+    answers.forEach(this::guarded);
     ended();
+  }
+
+  private void guarded(Runnable answer) {
+    try {
+      answer.run();
+    } catch (StoreException e) {
+      damage.met(e); // the others are waited for, too; who hears nothing asks again
+    }
   }
 
   private void ended() {
     inFlight = List.of();
     answers = List.of();
-    holders.batchEnded();
+    List<Runnable> reads = grants.batchEnded();
+    openers.batchEnded();
+    reads.forEach(Runnable::run);
   }
 
   private void failPending(Errno errno, String detail) {

@@ -5,10 +5,13 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.volume.CreatedFile;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.delegation.Author;
 import io.troupe.mrc.namespace.NamespaceChange;
 import io.troupe.mrc.namespace.Replay;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -34,13 +37,14 @@ final class ChangeRules {
     return switch (change) {
       case VolumeCommand.CreateFile c ->
           once(
-              QueuedChange.growing(
-                  n -> opens.create(c, n),
-                  result -> {
-                    if (!neighbours.takes(c, attempt, asked, result)) {
-                      opens.created(c, attempt, result);
-                    }
-                  }),
+              QueuedChange.<CreatedFile>opening(
+                      n -> opens.create(c, n),
+                      (result, recalled) -> {
+                        if (!neighbours.takes(c, attempt, asked, result)) {
+                          opens.created(c, attempt, result, recalled);
+                        }
+                      })
+                  .writing(made -> OptionalLong.of(made.file().attributes().inode())),
               attempt,
               Replay.CREATED);
       case VolumeCommand.MakeNode c ->
@@ -80,8 +84,7 @@ final class ChangeRules {
               Replay.DONE);
       case VolumeCommand.SetAttributes c ->
           growing(n -> setAttributes(c, n), c, c.replyTo(), attempt, Replay.ATTRIBUTES);
-      case VolumeCommand.ReportSize c ->
-          growing(n -> reportSize(c, attempt, n), c, c.replyTo(), attempt, Replay.ATTRIBUTES);
+      case VolumeCommand.ReportSize c -> report(c, attempt);
       case VolumeCommand.SetXattr c ->
           growing(
               n -> n.setXattr(c.inode(), c.name(), c.value(), c.mode()),
@@ -109,6 +112,14 @@ final class ChangeRules {
     return result;
   }
 
+  private QueuedChange<Attributes> report(VolumeCommand.ReportSize c, Optional<Attempt> attempt) {
+    QueuedChange<Attributes> report =
+        growing(n -> reportSize(c, attempt, n), c, c.replyTo(), attempt, Replay.ATTRIBUTES);
+    return c.handsBack()
+        ? report.by(new Author(attempt.map(Attempt::holder).orElse(0L), Author.Waits.FOR_NONE))
+        : report.writing(a -> OptionalLong.of(c.inode()));
+  }
+
   private Result<Attributes> reportSize(
       VolumeCommand.ReportSize c, Optional<Attempt> attempt, NamespaceChange n) {
     // Who cannot tell the time of this clock stamps its writes by another one.
@@ -120,6 +131,9 @@ final class ChangeRules {
     Result<Attributes> result =
         n.reportSize(c.inode(), c.truncateEpoch(), c.sizeBytes(), mtime, c.clearPrivileges());
     if (result instanceof Result.Failed<Attributes> f && f.errno() == Errno.EAGAIN) {
+      if (c.handsBack()) { // the truncate waits for this, and has said how far the file reaches
+        return Result.failed(Errno.ESTALE, "inode " + c.inode() + " is being truncated");
+      }
       opens.toCut(c.inode());
     }
     return result;

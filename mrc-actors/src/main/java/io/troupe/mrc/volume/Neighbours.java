@@ -8,12 +8,14 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.across.Coordinator;
 import io.troupe.mrc.across.LocalPartition;
 import io.troupe.mrc.across.Participant;
 import io.troupe.mrc.across.Peers;
 import io.troupe.mrc.across.Task;
+import io.troupe.mrc.delegation.Author;
 import io.troupe.mrc.namespace.Namespace;
 import io.troupe.mrc.namespace.NamespaceChange;
 import io.troupe.mrc.namespace.Outcome;
@@ -24,6 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -88,20 +91,36 @@ final class Neighbours implements LocalPartition {
 
   // ---- names that lead elsewhere
 
-  void lookup(VolumeCommand.Lookup c) {
-    names.lookup(namespace, c, found -> holds(c, () -> again.accept(c), asked(), found));
+  /**
+   * Answers a lookup.
+   *
+   * @param whole the command as it came
+   */
+  void lookup(VolumeCommand.Lookup c, VolumeCommand.Asked whole) {
+    names.lookup(namespace, c, found -> holds(c, () -> again.accept(whole), asked(), found));
   }
 
-  void readDirectory(VolumeCommand.ReadDirectory c) {
-    readDirectory(c, namespace.transactionsWithin(c.inode()));
+  /**
+   * Answers a listing.
+   *
+   * @param admission gets a page as this partition has it, and what answers with that
+   */
+  void readDirectory(VolumeCommand.ReadDirectory c, BiConsumer<DirectoryPage, Runnable> admission) {
+    readDirectory(c, namespace.transactionsWithin(c.inode()), admission);
   }
 
   /** It waits for those that were there when it came; others come all the time. */
-  private void readDirectory(VolumeCommand.ReadDirectory c, Set<TransactionId> open) {
-    names.readDirectory(
-        namespace.readDirectory(c.inode(), c.afterCookie(), c.maxEntries(), open),
-        c.replyTo(),
-        found -> holds(c, () -> readDirectory(c, open), asked(), found));
+  private void readDirectory(
+      VolumeCommand.ReadDirectory c,
+      Set<TransactionId> open,
+      BiConsumer<DirectoryPage, Runnable> admission) {
+    Result<DirectoryPage> found =
+        namespace.readDirectory(c.inode(), c.afterCookie(), c.maxEntries(), open);
+    if (found instanceof Result.Ok<DirectoryPage>(DirectoryPage page)) {
+      admission.accept(page, () -> names.readDirectory(found, c.replyTo(), none -> false));
+    } else if (!holds(c, () -> readDirectory(c, open, admission), asked(), found)) {
+      c.replyTo().tell(found);
+    }
   }
 
   // ---- clients' changes
@@ -227,7 +246,8 @@ final class Neighbours implements LocalPartition {
       case VolumeCommand.Prepare c ->
           participant.prepare(c.transaction(), c.shares(), c.replyTo()::tell);
       case VolumeCommand.Conclude c ->
-          participant.conclude(c.transaction(), c.ticket(), c.carryOut(), c.replyTo()::tell);
+          participant.conclude(
+              c.transaction(), c.ticket(), c.carryOut(), c.holder(), c.replyTo()::tell);
       case VolumeCommand.GetVerdict c -> c.replyTo().tell(verdict(c.transaction(), c.ticket()));
     }
   }
@@ -254,8 +274,9 @@ final class Neighbours implements LocalPartition {
   }
 
   @Override
-  public <T> void change(Function<NamespaceChange, Result<T>> change, Consumer<Result<T>> answer) {
-    changes.accept(QueuedChange.certain(change, answer));
+  public <T> void change(
+      Author author, Function<NamespaceChange, Result<T>> change, Consumer<Result<T>> answer) {
+    changes.accept(QueuedChange.certain(change, answer).by(author));
   }
 
   @Override

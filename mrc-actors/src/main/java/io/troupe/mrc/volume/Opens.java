@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -33,7 +34,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * either knows has it open. After a begin the clients tell what they have open; until the {@link
  * Grace} is over each file may be.
  */
-final class Opens implements Batches.Holders {
+final class Opens implements Batches.Openers {
   /** Files released per batch when the grace is over. */
   private static final int RELEASE_STEP = 64;
 
@@ -220,7 +221,11 @@ final class Opens implements Batches.Holders {
   }
 
   /** It is durable, or has failed. The opener is counted before it learns of its file. */
-  void created(VolumeCommand.CreateFile c, Optional<Attempt> attempt, Result<CreatedFile> result) {
+  void created(
+      VolumeCommand.CreateFile c,
+      Optional<Attempt> attempt,
+      Result<CreatedFile> result,
+      Executor recalled) {
     Optional<OperationId> id = attempt.map(Attempt::operation);
     if (result instanceof Result.Ok<CreatedFile>(CreatedFile made) && made.created()) {
       grace.made(made.file().attributes().inode());
@@ -236,7 +241,8 @@ final class Opens implements Batches.Holders {
       }
       long inode = created.file().attributes().inode();
       if (openCounts.isFull()) {
-        openedByEntity(inode, c, id, result);
+        CompletionStage<Result<CreatedFile>> opened = openedByEntity(inode, c, id, result);
+        recalled.execute(() -> opened.thenAccept(c.replyTo()::tell));
         return;
       }
       attempts.countsOpen(id);
@@ -245,7 +251,7 @@ final class Opens implements Batches.Holders {
         nameless.add(inode);
       }
     }
-    c.replyTo().tell(result);
+    recalled.execute(() -> c.replyTo().tell(result));
   }
 
   /**
@@ -256,7 +262,7 @@ final class Opens implements Batches.Holders {
     return attempt.filter(a -> !a.again()).isPresent() && !creating.contains(inode);
   }
 
-  private void openedByEntity(
+  private CompletionStage<Result<CreatedFile>> openedByEntity(
       long inode,
       VolumeCommand.CreateFile c,
       Optional<OperationId> id,
@@ -264,14 +270,11 @@ final class Opens implements Batches.Holders {
     markHanded(Set.of(inode));
     CompletionStage<Result<FileDescription>> opened =
         around.askFile(inode, r -> new FileCommand.Open(c.opener().orElseThrow(), id, r));
-    var unused =
-        opened.whenComplete(
-            (open, failure) ->
-                c.replyTo()
-                    .tell(
-                        failure == null && open instanceof Result.Ok<FileDescription>
-                            ? result
-                            : Result.failed(Errno.EAGAIN, "the file's entity does not answer")));
+    return opened.handle(
+        (open, failure) ->
+            failure == null && open instanceof Result.Ok<FileDescription>
+                ? result
+                : Result.failed(Errno.EAGAIN, "the file's entity does not answer"));
   }
 
   /** Somebody waits for a cut of the file that is pending. */

@@ -49,8 +49,10 @@ record PartitionPeers(Surroundings around) implements Peers {
       TransactionId id,
       long ticket,
       boolean carryOut,
+      long holder,
       Consumer<Result<Done>> answer) {
-    around.<Done>ask(partition, r -> new VolumeCommand.Conclude(id, ticket, carryOut, r), answer);
+    around.<Done>ask(
+        partition, r -> new VolumeCommand.Conclude(id, ticket, carryOut, r, holder), answer);
   }
 
   @Override

@@ -5,12 +5,17 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.OperationId;
+import io.troupe.mrc.delegation.Author;
+import io.troupe.mrc.delegation.Grants;
 import io.troupe.mrc.namespace.NamespaceChange;
 import io.troupe.mrc.namespace.Replay;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.Executor;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
 
@@ -28,44 +33,66 @@ final class QueuedChange<T> {
   private final Function<NamespaceChange, Result<T>> change;
   private final boolean reclaims;
   private boolean syncs;
-  private Optional<Asked<T>> asked;
+  private Optional<Asked<T>> asked = Optional.empty();
   private Instant askedAt = Instant.MAX;
-  private final List<Consumer<Result<T>>> answers = new ArrayList<>(1);
+  private Author author = Author.NOBODY;
+  private Function<T, OptionalLong> written = value -> OptionalLong.empty();
+
+  /** Each is told at once, and tells others by the executor. */
+  private final List<BiConsumer<Result<T>, Executor>> answers = new ArrayList<>(1);
 
   private QueuedChange(
       Function<NamespaceChange, Result<T>> change,
-      Consumer<Result<T>> answer,
-      boolean reclaims,
-      boolean syncs,
-      Optional<Asked<T>> asked) {
+      BiConsumer<Result<T>, Executor> answer,
+      boolean reclaims) {
     this.change = change;
     this.reclaims = reclaims;
-    this.syncs = syncs;
-    this.asked = asked;
     answers.add(answer);
   }
 
   /** One that needs space. */
   static <T> QueuedChange<T> growing(
       Function<NamespaceChange, Result<T>> change, Consumer<Result<T>> answer) {
-    return new QueuedChange<>(change, answer, false, false, Optional.empty());
+    return new QueuedChange<>(change, afterRecalls(answer), false);
+  }
+
+  /** The same where the next batch has to know of the outcome, though its answer may still wait. */
+  static <T> QueuedChange<T> opening(
+      Function<NamespaceChange, Result<T>> change, BiConsumer<Result<T>, Executor> answer) {
+    return new QueuedChange<>(change, answer, false);
+  }
+
+  private static <T> BiConsumer<Result<T>, Executor> afterRecalls(Consumer<Result<T>> answer) {
+    return (result, recalled) -> recalled.execute(() -> answer.accept(result));
   }
 
   /** One that frees space, so that it is accepted on a full disk. */
   static <T> QueuedChange<T> reclaiming(
       Function<NamespaceChange, Result<T>> change, Consumer<Result<T>> answer) {
-    return new QueuedChange<>(change, answer, true, false, Optional.empty());
+    return new QueuedChange<>(change, afterRecalls(answer), true);
   }
 
   /** The same for a client that may ask for it again. */
   QueuedChange<T> once(Attempt attempt, Replay<T> replay) {
-    return new QueuedChange<>(
-        change, answers.getFirst(), reclaims, syncs, Optional.of(new Asked<>(attempt, replay)));
+    asked = Optional.of(new Asked<>(attempt, replay));
+    return by(Author.of(attempt));
+  }
+
+  QueuedChange<T> by(Author who) {
+    author = who;
+    return this;
+  }
+
+  /** The same, of a client that writes to a file, and may want to do so alone. */
+  QueuedChange<T> writing(Function<T, OptionalLong> file) {
+    written = file;
+    return this;
   }
 
   /** The same, answered when it is on the disk, with all that was acknowledged before it. */
   QueuedChange<T> synced() {
-    return new QueuedChange<>(change, answers.getFirst(), reclaims, true, asked);
+    syncs = true;
+    return this;
   }
 
   /** Nothing but that all before it is on the disk, full as that may be. */
@@ -141,8 +168,9 @@ final class QueuedChange<T> {
    * Carries the change out on the batch's overlay; returns what answers.
    *
    * @param room for what needs it
+   * @param guarded runs an answer that may read records
    */
-  Runnable apply(NamespaceChange namespace, Room room) {
+  Runnable apply(NamespaceChange namespace, Room room, Grants grants, Consumer<Runnable> guarded) {
     Function<NamespaceChange, Result<T>> possible =
         room == Room.THERE || reclaims ? change : n -> room.refusal();
     // An attempt before may have been carried out while there was room.
@@ -150,14 +178,34 @@ final class QueuedChange<T> {
         asked.isPresent()
             ? namespace.once(asked.get().attempt(), asked.get().replay(), possible)
             : possible.apply(namespace);
-    return () -> answer(result);
+    List<Long> subjects = namespace.ended();
+    grants.changing(subjects);
+    return () -> {
+      Executor recalled =
+          isInterim(result)
+              ? Runnable::run
+              : grants.changed(author, subjects, alone(result), result instanceof Result.Ok<T>);
+      answer(result, answer -> recalled.execute(() -> guarded.accept(answer)));
+    };
+  }
+
+  private static boolean isInterim(Result<?> result) {
+    return result instanceof Result.Failed<?> f && NamespaceChange.isInterim(f.errno());
+  }
+
+  private OptionalLong alone(Result<T> result) {
+    return result instanceof Result.Ok<T>(T value)
+            && asked.isPresent()
+            && asked.get().attempt().alone()
+        ? written.apply(value)
+        : OptionalLong.empty();
   }
 
   void fail(Errno errno, String detail) {
-    answer(Result.failed(errno, detail));
+    answer(Result.failed(errno, detail), Runnable::run);
   }
 
-  private void answer(Result<T> result) {
-    answers.forEach(a -> a.accept(result));
+  private void answer(Result<T> result, Executor recalled) {
+    answers.forEach(a -> a.accept(result, recalled));
   }
 }

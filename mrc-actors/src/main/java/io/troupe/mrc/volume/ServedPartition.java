@@ -10,13 +10,16 @@ import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.StoreException;
+import io.troupe.mrc.delegation.Rule;
 import io.troupe.mrc.namespace.Namespace;
 import io.troupe.mrc.namespace.Records;
 import io.troupe.mrc.namespace.Replay;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FilePlacement;
 import java.time.Clock;
+import java.util.EnumSet;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * A partition while one node serves it: what {@link VolumeEntity} does, without its actor. Reads
@@ -35,6 +38,8 @@ final class ServedPartition {
   private final ChangeRules changes;
   private final Batches batches;
   private final Neighbours neighbours;
+  private final Delegating delegating;
+  private final Watchers watchers;
   private final Damage damage;
 
   /**
@@ -55,6 +60,32 @@ final class ServedPartition {
       Incarnation incarnation,
       Surroundings around,
       Batches.Port disk) {
+    this(
+        partition,
+        settings,
+        records,
+        placing,
+        directories,
+        tenure,
+        clock,
+        incarnation,
+        around,
+        disk,
+        EnumSet.allOf(Rule.class));
+  }
+
+  ServedPartition(
+      PartitionId partition,
+      VolumeSettings settings,
+      Records records,
+      FilePlacement placing,
+      DirectoryPlacement directories,
+      Tenure tenure,
+      Clock clock,
+      Incarnation incarnation,
+      Surroundings around,
+      Batches.Port disk,
+      Set<Rule> rules) {
     this.partition = partition;
     this.clock = clock;
     this.namespace = new Namespace(partition, records);
@@ -85,6 +116,9 @@ final class ServedPartition {
             () -> disk.room() != Room.NONE,
             clock);
     this.changes = new ChangeRules(opens, neighbours);
+    this.delegating =
+        new Delegating(partition, namespace, around, this::change, incarnation, rules);
+    this.watchers = new Watchers(around, this::change);
     this.batches =
         new Batches(
             partition,
@@ -96,7 +130,10 @@ final class ServedPartition {
             clock,
             attempts,
             opens,
+            delegating.grants(),
+            watchers::wake,
             disk);
+    batches.whenCertain(() -> unasked(delegating::begin), Optional.empty());
   }
 
   Batches batches() {
@@ -133,20 +170,25 @@ final class ServedPartition {
 
   /** Answers in the end, unless the partition is served by somebody else by then. */
   void ask(VolumeCommand.Asked command) {
+    ask(command, () -> carryOut(command));
+  }
+
+  private void ask(VolumeCommand.Asked command, Runnable answer) {
     if (!tenure.mayRead()) {
       refuse(command);
     } else if (batches.areCertain()) {
-      answer(command);
+      answer(command, answer);
     } else {
       batches.whenCertain(
-          () -> answerStill(command), Optional.of(why -> command.refuse(Errno.EAGAIN, why)));
+          () -> answerStill(command, answer),
+          Optional.of(why -> command.refuse(Errno.EAGAIN, why)));
     }
   }
 
   /** Somebody else may serve since it was asked. */
-  private void answerStill(VolumeCommand.Asked command) {
+  private void answerStill(VolumeCommand.Asked command, Runnable answer) {
     if (tenure.mayRead()) {
-      answer(command);
+      answer(command, answer);
     } else {
       refuse(command);
     }
@@ -157,8 +199,12 @@ final class ServedPartition {
   }
 
   private void answer(VolumeCommand.Asked command) {
+    answer(command, () -> carryOut(command));
+  }
+
+  private void answer(VolumeCommand.Asked command, Runnable answer) {
     try {
-      carryOut(command);
+      answer.run();
     } catch (StoreException e) {
       String why = damage.met(e);
       command.refuse(tenure.handsOver() ? Errno.EAGAIN : Errno.EIO, why);
@@ -167,13 +213,17 @@ final class ServedPartition {
 
   private void carryOut(VolumeCommand.Asked command) {
     switch (command) {
-      case VolumeCommand.Lookup c -> neighbours.lookup(c);
-      case VolumeCommand.ReadDirectory c -> neighbours.readDirectory(c);
-      case VolumeCommand.Read c -> Reads.answer(c, namespace);
+      case VolumeCommand.Read c -> read(0, c, command);
+      case VolumeCommand.Held c when delegating.grants().isBehind(c.holder()) ->
+          c.refuse(Errno.EAGAIN, "partition " + partition + " has begun anew");
+      case VolumeCommand.Held c -> read(c.holder(), c.read(), command);
+      case VolumeCommand.RenewTerm c -> delegating.renew(c);
+      case VolumeCommand.EndTerm c -> delegating.end(c);
+      case VolumeCommand.Watch c -> watchers.watch(c);
       case VolumeCommand.OfMember c ->
           c.refuse(Errno.EOPNOTSUPP, "no other node keeps " + partition);
 
-      case VolumeCommand.OpenFile c -> opens.open(c, Optional.empty());
+      case VolumeCommand.OpenFile c -> open(c, Optional.empty(), command);
       case VolumeCommand.CloseFiles c -> c.replyTo().tell(opens.close(c));
       case VolumeCommand.ClaimLocks c -> opens.locks().claim(c, c.replyTo()::tell);
       case VolumeCommand.TellLocks c -> opens.tellLocks(c);
@@ -232,6 +282,38 @@ final class ServedPartition {
     }
   }
 
+  /**
+   * Answers when nobody shows anything older.
+   *
+   * @param asked the command as it came
+   */
+  private void read(long reader, VolumeCommand.Read read, VolumeCommand.Asked asked) {
+    if (read instanceof VolumeCommand.ReadDirectory c) {
+      list(reader, c, false);
+    } else if (delegating.admits(reader, read, () -> ask(asked))) {
+      if (read instanceof VolumeCommand.Lookup c) {
+        neighbours.lookup(c, asked);
+      } else {
+        Reads.answer(read, namespace);
+      }
+    }
+  }
+
+  private void list(long reader, VolumeCommand.ReadDirectory c, boolean hasWaited) {
+    Runnable again = () -> ask(c, () -> list(reader, c, true));
+    neighbours.readDirectory(
+        c, (page, answer) -> delegating.lists(reader, c.inode(), page, hasWaited, again, answer));
+  }
+
+  private void open(
+      VolumeCommand.OpenFile c, Optional<Attempt> attempt, VolumeCommand.Asked asked) {
+    long reader = attempt.map(Attempt::holder).orElse(0L);
+    if (delegating.admits(
+        reader, new VolumeCommand.Describe(c.inode(), c.replyTo()), () -> ask(asked))) {
+      opens.open(c, attempt);
+    }
+  }
+
   private void once(Attempt attempt, VolumeCommand.Repeatable command) {
     switch (command) {
       case VolumeCommand.Change c -> {
@@ -240,7 +322,8 @@ final class ServedPartition {
           change(DiskLag.isReliedOn(attempt) ? operation.synced() : operation);
         }
       }
-      case VolumeCommand.OpenFile c -> opens.open(c, Optional.of(attempt));
+      case VolumeCommand.OpenFile c ->
+          open(c, Optional.of(attempt), new VolumeCommand.Once(attempt, c));
       case VolumeCommand.Durable(VolumeCommand.Change c) ->
           change(changes.operation(c, Optional.of(attempt)).synced());
       case VolumeCommand.BeginTruncate c -> change(truncate(c).once(attempt, Replay.DESCRIBED));

@@ -17,6 +17,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.mrc.delegation.Author;
 import io.troupe.mrc.namespace.MapRecords;
 import io.troupe.mrc.namespace.Namespace;
 import io.troupe.mrc.namespace.NamespaceChange;
@@ -90,7 +91,7 @@ class ParticipantTest {
 
     @Override
     public <T> void change(
-        Function<NamespaceChange, Result<T>> change, Consumer<Result<T>> answer) {
+        Author author, Function<NamespaceChange, Result<T>> change, Consumer<Result<T>> answer) {
       Overlay overlay = new Overlay(records);
       Result<T> result =
           change.apply(
@@ -155,6 +156,7 @@ class ParticipantTest {
         TransactionId id,
         long ticket,
         boolean carryOut,
+        long holder,
         Consumer<Result<Done>> answer) {
       throw new AssertionError("ends nothing of " + partition);
     }

@@ -1,10 +1,14 @@
 package io.troupe.mrc.volume;
 
+import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.lsm.pekko.RecordChange;
+import io.troupe.mrc.delegation.Grants;
+import io.troupe.mrc.delegation.Rule;
 import io.troupe.mrc.namespace.NamespaceChange;
 import io.troupe.mrc.namespace.Records;
 import io.troupe.mrc.namespace.Replay;
@@ -13,11 +17,13 @@ import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FilePlacement;
 import java.time.Clock;
 import java.time.Duration;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
 
 /** The {@link Batches} of a partition whose files nobody opens, for simulations elsewhere. */
 final class SimBatches {
@@ -60,6 +66,21 @@ final class SimBatches {
             clock,
             new Attempts(),
             new NothingOpen(),
+            new Grants(
+                new Grants.Port() {
+                  @Override
+                  public void recall(ActorRef<SessionEvent> session, Recall recall) {
+                    throw new AssertionError("nobody holds anything");
+                  }
+
+                  @Override
+                  public void gone(long holder) {
+                    throw new AssertionError("nobody has a term");
+                  }
+                },
+                0,
+                EnumSet.allOf(Rule.class)),
+            () -> {},
             new Batches.Port() {
               @Override
               public Room room() {
@@ -122,7 +143,7 @@ final class SimBatches {
   }
 
   /** Nobody has any file open. */
-  static final class NothingOpen implements Batches.Holders {
+  static final class NothingOpen implements Batches.Openers {
     @Override
     public void batchBegins() {}
 

@@ -1,0 +1,26 @@
+package io.troupe.actors.delegation;
+
+import io.troupe.actors.fs.Name;
+
+/**
+ * What a delegation is of, as a number: an inode with all its attributes and its content, or one
+ * name in a directory, there or not. Two that have the same number are recalled together, which
+ * costs time and no more. All versions have to come to the same numbers.
+ */
+public final class Subjects {
+  private Subjects() {}
+
+  /** That of an inode is its number; this is that of a name. */
+  public static long ofName(long directory, Name name) {
+    long h = directory * 0x9e3779b97f4a7c15L;
+    for (byte b : name.bytes()) {
+      h = (Long.rotateLeft(h, 23) ^ (b & 0xff)) * 0xff51afd7ed558ccdL;
+    }
+    return h ^ (h >>> 32);
+  }
+
+  /** One of {@code 1 << bits} places, for tables that several subjects share. */
+  public static int slot(long subject, int bits) {
+    return (int) ((subject * 0x9e3779b97f4a7c15L) >>> (Long.SIZE - bits));
+  }
+}

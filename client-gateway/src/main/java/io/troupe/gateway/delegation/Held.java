@@ -1,0 +1,95 @@
+package io.troupe.gateway.delegation;
+
+import io.troupe.actors.delegation.Subjects;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.PartitionId;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What is known of the subjects that a client holds. The MRCs bound their number, by recalls. Not
+ * thread-safe.
+ */
+final class Held {
+  private static final int MAX_MISSING_XATTRS = 4;
+
+  /** Of one inode. */
+  static final class Inode {
+    @Nullable Attributes attributes;
+
+    /** When these were entered. */
+    long stamp;
+
+    boolean isAlone;
+
+    /** A directory of which all names are known. */
+    boolean isComplete;
+
+    /** It has no extended attributes but those that it has inherited. */
+    boolean isBare;
+
+    List<Name> missingXattrs = List.of();
+
+    void misses(Name xattr) {
+      if (missingXattrs.size() < MAX_MISSING_XATTRS && !missingXattrs.contains(xattr)) {
+        missingXattrs = Stream.concat(missingXattrs.stream(), Stream.of(xattr)).toList();
+      }
+    }
+  }
+
+  /**
+   * Of one name.
+   *
+   * @param inode 0 where it is not there
+   */
+  record Entry(long directory, Name name, long inode) {}
+
+  private final Map<Long, Inode> inodes = new HashMap<>();
+  private final Map<Long, Entry> entries = new HashMap<>();
+
+  Optional<Inode> inode(long inode) {
+    return Optional.ofNullable(inodes.get(inode));
+  }
+
+  Inode enter(long inode) {
+    return inodes.computeIfAbsent(inode, i -> new Inode());
+  }
+
+  void enter(long directory, Name name, long inode) {
+    Entry other = entries.put(Subjects.ofName(directory, name), new Entry(directory, name, inode));
+    if (other != null && !isOf(other, directory, name)) {
+      incomplete(other.directory());
+    }
+  }
+
+  Optional<Entry> entry(long directory, Name name) {
+    return Optional.ofNullable(entries.get(Subjects.ofName(directory, name)))
+        .filter(e -> isOf(e, directory, name));
+  }
+
+  private static boolean isOf(Entry e, long directory, Name name) {
+    return e.directory() == directory && e.name().equals(name);
+  }
+
+  void incomplete(long directory) {
+    inode(directory).ifPresent(d -> d.isComplete = false);
+  }
+
+  void forget(long subject) {
+    inodes.remove(subject);
+    Entry gone = entries.remove(subject);
+    if (gone != null) {
+      incomplete(gone.directory());
+    }
+  }
+
+  void forgetPartition(int partition) {
+    inodes.keySet().removeIf(inode -> PartitionId.numberOf(inode) == partition);
+    entries.values().removeIf(e -> PartitionId.numberOf(e.directory()) == partition);
+  }
+}

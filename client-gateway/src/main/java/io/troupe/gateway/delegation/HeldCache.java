@@ -1,0 +1,338 @@
+package io.troupe.gateway.delegation;
+
+import io.troupe.actors.delegation.Recall;
+import io.troupe.actors.delegation.Subjects;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.DirectoryEntry;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.VolumeCommand;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * What a client knows by its delegations. It holds what it has read or changed under a term, and
+ * keeps that unless a recall or a change of its own has come between question and answer. Whether
+ * the term still lasts is its caller's to know. Not thread-safe; no I/O, no clock.
+ */
+final class HeldCache {
+  /** Of a name. */
+  static final long UNKNOWN = -1;
+
+  private final Held held = new Held();
+  private final Stamps stamps;
+
+  /** When each partition's term began. */
+  private final Map<Integer, Long> terms = new HashMap<>();
+
+  /** Those under way that take names away. */
+  private final Set<OwnChange> removals = new LinkedHashSet<>();
+
+  private int blindChanges;
+
+  /** Attributes from before count no more. */
+  private long blindStamp;
+
+  HeldCache(Set<Rule> rules) {
+    this.stamps = new Stamps(rules);
+  }
+
+  // ---- terms and recalls
+
+  /** What is asked from now on is held, and nothing else of the partition. */
+  void termBegins(int partition) {
+    termEnds(partition);
+    terms.put(partition, stamps.next());
+  }
+
+  void termEnds(int partition) {
+    terms.remove(partition);
+    held.forgetPartition(partition);
+    removals.forEach(this::blind);
+  }
+
+  void recalled(Recall recall) {
+    for (long subject : recall.subjects()) {
+      stamps.recalled(subject);
+      held.forget(subject);
+      blindIfAt(subject);
+    }
+    for (long file : recall.alone()) {
+      stamps.recalled(file);
+      held.inode(file).ifPresent(i -> i.isAlone = false);
+    }
+  }
+
+  /** The name may lead elsewhere by the time that it is taken away. */
+  private void blindIfAt(long subject) {
+    for (OwnChange change : removals) {
+      if (change.places.stream().anyMatch(p -> p.subject() == subject)) {
+        blind(change);
+      }
+    }
+  }
+
+  private void blind(OwnChange change) {
+    if (!change.isBlind) {
+      change.isBlind = true;
+      blindChanges++;
+    }
+  }
+
+  // ---- what is known
+
+  Optional<Attributes> attributes(long inode) {
+    return blindChanges > 0 || stamps.isChanging(inode)
+        ? Optional.empty()
+        : held.inode(inode).filter(i -> i.stamp > blindStamp).map(i -> i.attributes);
+  }
+
+  /** Where a name leads by its own delegation: 0 for nowhere, or {@link #UNKNOWN}. */
+  long entry(long directory, Name name) {
+    return stamps.isChanging(Subjects.ofName(directory, name))
+        ? UNKNOWN
+        : held.entry(directory, name).map(Held.Entry::inode).orElse(UNKNOWN);
+  }
+
+  /** The same, or by that of its directory. */
+  long target(long directory, Name name) {
+    if (!name.isValidEntry() || stamps.isChanging(Subjects.ofName(directory, name))) {
+      return UNKNOWN;
+    }
+    long inode = entry(directory, name);
+    return inode == UNKNOWN && held.inode(directory).filter(d -> d.isComplete).isPresent()
+        ? 0
+        : inode;
+  }
+
+  boolean misses(long inode, Name xattr, boolean isInherited) {
+    return !stamps.isChanging(inode)
+        && held.inode(inode)
+            .filter(i -> (i.isBare && !isInherited) || i.missingXattrs.contains(xattr))
+            .isPresent();
+  }
+
+  boolean writesAlone(long inode) {
+    return held.inode(inode).filter(i -> i.isAlone).isPresent();
+  }
+
+  // ---- reads
+
+  /** Before something is asked. */
+  long stamp() {
+    return stamps.next();
+  }
+
+  /** Whether a partition that was asked then has this client hold something of that inode. */
+  private boolean isGiven(int asked, long inode, long stamp) {
+    return PartitionId.numberOf(inode) == asked && isOfTerm(inode, stamp);
+  }
+
+  private boolean isOfTerm(long inode, long stamp) {
+    return terms.getOrDefault(PartitionId.numberOf(inode), Long.MAX_VALUE) < stamp;
+  }
+
+  /** The answer to a read or an open. */
+  void read(int partition, long stamp, VolumeCommand.Asked command, Result<?> answer) {
+    if (answer instanceof Result.Failed<?> f) {
+      missed(partition, stamp, command, f.errno());
+      return;
+    }
+    switch (answer.orThrow()) {
+      case Attributes a -> {
+        seen(partition, stamp, a);
+        if (command instanceof VolumeCommand.Lookup c) {
+          seen(partition, stamp, c.parent(), c.name(), a.inode());
+        }
+      }
+      case FileDescription d -> seen(partition, stamp, d.attributes());
+      case DirectoryPage page when command instanceof VolumeCommand.ReadDirectory c -> {
+        for (DirectoryEntry e : page.entries()) {
+          seen(partition, stamp, e.attributes());
+          seen(partition, stamp, c.inode(), e.name(), e.attributes().inode());
+        }
+      }
+      default -> {}
+    }
+  }
+
+  private void missed(int partition, long stamp, VolumeCommand.Asked command, Errno errno) {
+    if (command instanceof VolumeCommand.Lookup c && errno == Errno.ENOENT) {
+      seen(partition, stamp, c.parent(), c.name(), 0);
+    } else if (command instanceof VolumeCommand.GetXattr c
+        && errno == Errno.ENODATA
+        && isGiven(partition, c.inode(), stamp)
+        && stamps.isQuietSince(c.inode(), stamp)) {
+      held.enter(c.inode()).misses(c.name());
+    }
+  }
+
+  private void seen(int partition, long stamp, Attributes a) {
+    if (isGiven(partition, a.inode(), stamp) && stamps.isQuietSince(a.inode(), stamp)) {
+      enter(a, stamp);
+    }
+  }
+
+  private void seen(int partition, long stamp, long directory, Name name, long inode) {
+    if (name.isValidEntry()
+        && isGiven(partition, directory, stamp)
+        && stamps.isQuietSince(Subjects.ofName(directory, name), stamp)) {
+      held.enter(directory, name, inode);
+    }
+  }
+
+  private void enter(Attributes a, long stamp) {
+    Held.Inode inode = held.enter(a.inode());
+    inode.attributes = a;
+    inode.stamp = stamp;
+  }
+
+  // ---- own changes
+
+  /** Before its first attempt; {@link #ended} follows. */
+  OwnChange begins(int partition, VolumeCommand.Change command) {
+    OwnChange change = new OwnChange(Optional.of(command), partition, stamps.next());
+    switch (command) {
+      case VolumeCommand.CreateFile c -> names(change, c.parent(), c.name());
+      case VolumeCommand.MakeNode c -> names(change, c.parent(), c.name());
+      case VolumeCommand.MakeDirectory c -> names(change, c.parent(), c.name());
+      case VolumeCommand.MakeSymlink c -> names(change, c.parent(), c.name());
+      case VolumeCommand.Unlink c -> names(change, c.parent(), c.name());
+      case VolumeCommand.RemoveDirectory c -> names(change, c.parent(), c.name());
+      case VolumeCommand.Link c -> {
+        names(change, c.newParent(), c.newName());
+        concerns(change, c.inode());
+      }
+      case VolumeCommand.Rename c -> {
+        names(change, c.parent(), c.name());
+        names(change, c.newParent(), c.newName());
+      }
+      case VolumeCommand.SetAttributes c -> concerns(change, c.inode());
+      case VolumeCommand.ReportSize c -> concerns(change, c.inode());
+      case VolumeCommand.SetXattr c -> concerns(change, c.inode());
+      case VolumeCommand.RemoveXattr c -> concerns(change, c.inode());
+      case VolumeCommand.Retire c -> {}
+    }
+    return begun(change);
+  }
+
+  /** The same of a truncate. */
+  OwnChange truncateBegins(long inode) {
+    OwnChange change = new OwnChange(Optional.empty(), PartitionId.numberOf(inode), stamps.next());
+    concerns(change, inode);
+    return begun(change);
+  }
+
+  private void names(OwnChange change, long directory, Name name) {
+    long target = target(directory, name);
+    change.places.add(new OwnChange.Place(directory, name));
+    change.targets.add(target);
+    concerns(change, directory);
+    if (change.takesNames() && target != UNKNOWN && target != 0) {
+      concerns(change, target);
+    }
+  }
+
+  private void concerns(OwnChange change, long inode) {
+    change.inodes.put(inode, attributes(inode));
+  }
+
+  private OwnChange begun(OwnChange change) {
+    change.places.forEach(p -> blindIfAt(p.subject()));
+    if (change.takesNames()) {
+      removals.add(change);
+      if (change.targets.contains(UNKNOWN)) {
+        blind(change);
+      }
+    }
+    if (!change.isReport()) {
+      change.subjects().forEach(stamps::changeBegins);
+    }
+    return change;
+  }
+
+  /**
+   * Its last answer.
+   *
+   * @param isFirst it is that of the first attempt: another one may have come from the records, by
+   *     a Volume that gives nothing for it
+   */
+  void ended(OwnChange change, Result<?> answer, boolean isFirst) {
+    List<Long> subjects = change.subjects();
+    if (!change.isReport()) {
+      subjects.forEach(stamps::changeEnds);
+    }
+    Optional<Aftermath> after =
+        isFirst && answer instanceof Result.Ok<?>
+            ? Optional.of(Aftermath.of(change, answer.orThrow()))
+            : Optional.empty();
+    for (int i = 0; i < change.places.size(); i++) {
+      OwnChange.Place p = change.places.get(i);
+      long inode = after.isPresent() ? after.get().targets().get(i) : UNKNOWN;
+      boolean isKnown =
+          inode != UNKNOWN
+              && isOfTerm(p.directory(), change.stamp)
+              && stamps.isQuietSince(p.subject(), change.stamp);
+      if (isKnown
+          && (PartitionId.numberOf(p.directory()) == change.partition
+              || held.entry(p.directory(), p.name()).isPresent())) {
+        held.enter(p.directory(), p.name(), inode);
+      } else {
+        held.forget(p.subject());
+        held.incomplete(p.directory());
+      }
+    }
+    change
+        .inodes
+        .keySet()
+        .forEach(inode -> held.inode(inode).ifPresent(i -> forgetChanged(i, change)));
+    after.ifPresent(a -> keep(change, a));
+    subjects.forEach(stamps::changed);
+    removals.remove(change);
+    if (change.isBlind) {
+      blindChanges--;
+      blindStamp = stamps.next();
+    }
+  }
+
+  private static void forgetChanged(Held.Inode inode, OwnChange change) {
+    inode.attributes = null;
+    if (change.command.orElse(null) instanceof VolumeCommand.SetXattr) {
+      inode.isBare = false;
+      inode.missingXattrs = List.of();
+    }
+  }
+
+  private void keep(OwnChange change, Aftermath after) {
+    after.attributes().forEach(a -> seen(change.partition, change.stamp, a));
+    after
+        .made()
+        .filter(
+            a ->
+                isGiven(change.partition, a.inode(), change.stamp)
+                    && stamps.isQuietSince(a.inode(), change.stamp))
+        .ifPresent(
+            a -> {
+              enter(a, change.stamp);
+              Held.Inode inode = held.enter(a.inode());
+              inode.isBare = true;
+              inode.isComplete = a.isDirectory();
+            });
+    after
+        .written()
+        .filter(
+            file ->
+                change.wantsAlone
+                    && isGiven(change.partition, file, change.stamp)
+                    && !stamps.isRecalledSince(file, change.stamp))
+        .ifPresent(file -> held.enter(file).isAlone = true);
+  }
+}

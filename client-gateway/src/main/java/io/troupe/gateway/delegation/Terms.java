@@ -1,0 +1,287 @@
+package io.troupe.gateway.delegation;
+
+import io.troupe.actors.delegation.Recall;
+import io.troupe.actors.delegation.Term;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.VolumeCommand;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps a holder's term with each partition that it uses, and answers recalls. Its state is under
+ * the monitor of the cache; nobody else is called with that.
+ */
+final class Terms {
+  private static final Logger LOG = LoggerFactory.getLogger(Terms.class);
+
+  /** A quarter of a term. */
+  private static final Duration RENEW = Duration.ofMillis(750);
+
+  /** A new master waits for this client. */
+  private static final Duration AGAIN = Duration.ofMillis(100);
+
+  /** Without use and without open files a term is given back. */
+  private static final Duration IDLE = Duration.ofMinutes(10);
+
+  /** For clocks that differ, and for the kernel, which counts from when it takes an answer in. */
+  private static final int MARGIN_MILLIS = 250;
+
+  /** Delegations in all partitions together, some 15 MB. */
+  private static final int MOST = 1 << 16;
+
+  private final Holder.Around around;
+  private final HeldCache cache;
+  private final OuterCache outer;
+  private final Set<Rule> rules;
+  private final Map<Integer, TermKept> terms = new HashMap<>();
+
+  /** Begins with the time: a process that takes a mount over goes on behind the one before. */
+  private long questions;
+
+  private boolean ended;
+
+  Terms(Holder.Around around, HeldCache cache, OuterCache outer, Set<Rule> rules) {
+    this.around = around;
+    this.cache = cache;
+    this.outer = outer;
+    this.rules = rules;
+    this.questions = around.clock().millis() << 20;
+  }
+
+  private TermKept of(int partition) {
+    return terms.computeIfAbsent(partition, p -> new TermKept());
+  }
+
+  private long now() {
+    return around.timer().nanos();
+  }
+
+  /** For how long what is held there may be used; under the monitor. */
+  long leftNanos(int partition) {
+    TermKept term = of(partition);
+    term.usedNanos = now();
+    return rules.contains(Rule.END_WITH_THE_TERM)
+        ? term.leftNanos(term.usedNanos, around.clock().millis())
+        : RENEW.toNanos();
+  }
+
+  /** The partition is asked something; whether there is a term with it. */
+  boolean use(int partition) {
+    synchronized (cache) {
+      TermKept term = of(partition);
+      term.usedNanos = now();
+      if (term.isKeptUp || ended) {
+        return term.number.isPresent();
+      }
+      term.isKeptUp = true;
+    }
+    renew(partition);
+    around.timer().after(RENEW, () -> keepUp(partition));
+    return false;
+  }
+
+  private void keepUp(int partition) {
+    boolean isOver;
+    synchronized (cache) {
+      TermKept term = of(partition);
+      isOver = ended || (now() - term.usedNanos > IDLE.toNanos() && !around.writes().hasFiles());
+      term.isKeptUp = !isOver;
+    }
+    if (isOver) {
+      var unused = giveBack(partition);
+    } else {
+      renew(partition);
+      around.timer().after(RENEW, () -> keepUp(partition));
+    }
+  }
+
+  /** Another one may serve the partition. */
+  void doubt(int partition) {
+    synchronized (cache) {
+      TermKept term = of(partition);
+      if (!term.isKeptUp || now() - term.askedNanos < AGAIN.toNanos()) {
+        return;
+      }
+    }
+    renew(partition);
+  }
+
+  private void renew(int partition) {
+    long number;
+    List<Long> heard;
+    List<Long> done;
+    long nanos = now();
+    long millis = around.clock().millis();
+    synchronized (cache) {
+      if (ended) {
+        return;
+      }
+      TermKept term = of(partition);
+      term.askedNanos = nanos;
+      number = ++questions;
+      heard = List.copyOf(term.heard);
+      done = List.copyOf(term.done);
+    }
+    CompletionStage<Result<Term>> asked =
+        around
+            .cluster()
+            .askVolume(
+                id(partition),
+                r ->
+                    new VolumeCommand.RenewTerm(
+                        around.id(), number, around.session().get(), most(), heard, done, r));
+    var unused =
+        asked.thenAccept(
+            answer -> {
+              if (answer instanceof Result.Ok<Term>(Term given)) {
+                answered(partition, heard, done);
+                renewed(partition, number, given, nanos, millis);
+              } else if (answer instanceof Result.Failed<Term> f && f.errno() == Errno.EAGAIN) {
+                around.timer().after(AGAIN, () -> doubt(partition));
+              }
+            });
+  }
+
+  private PartitionId id(int partition) {
+    return new PartitionId(around.volume(), partition);
+  }
+
+  private int most() {
+    return MOST
+        / around
+            .cluster()
+            .view()
+            .volume(around.volume())
+            .map(v -> v.partitionIds().size())
+            .orElse(1);
+  }
+
+  private void answered(int partition, List<Long> heard, List<Long> done) {
+    synchronized (cache) {
+      TermKept term = of(partition);
+      heard.forEach(term.heard::remove);
+      done.forEach(term.done::remove);
+      done.forEach(term.taken::remove);
+    }
+  }
+
+  private void renewed(int partition, long question, Term given, long nanos, long millis) {
+    boolean isAnother;
+    synchronized (cache) {
+      TermKept term = of(partition);
+      if (question < term.lastAnswered || !term.isKeptUp || ended) {
+        return;
+      }
+      term.lastAnswered = question;
+      isAnother = !term.number.equals(OptionalLong.of(given.number()));
+      if (isAnother && (term.number.isEmpty() || rules.contains(Rule.FORGET_EARLIER_TERMS))) {
+        LOG.debug("partition={} term={} event=term-begins", id(partition), given.number());
+        cache.termBegins(partition);
+      }
+      term.number = OptionalLong.of(given.number());
+      term.untilNanos = nanos + TimeUnit.MILLISECONDS.toNanos(given.millis() - MARGIN_MILLIS);
+      term.untilMillis = millis + given.millis() - MARGIN_MILLIS;
+    }
+    if (isAnother && given.recalls().stream().noneMatch(r -> r.cause() == Recall.Cause.ALL)) {
+      var unused =
+          handBack(filesIn(partition)).thenCombine(outer.lost(partition), (a, b) -> Done.DONE);
+    }
+    given.recalls().forEach(recall -> recalled(partition, recall));
+  }
+
+  // ---- recalls
+
+  void recalled(int partition, Recall recall) {
+    boolean isOfAll = recall.cause() == Recall.Cause.ALL;
+    synchronized (cache) {
+      if (!of(partition).taken.add(recall.number())) {
+        return;
+      }
+      cache.recalled(recall);
+      if (isOfAll && of(partition).number.isPresent()) {
+        cache.termBegins(partition);
+      }
+    }
+    CompletableFuture<Void> dropped =
+        (isOfAll
+                ? outer.lost(partition)
+                : outer.recalled(recall.subjects(), recall.cause() == Recall.Cause.CHANGED))
+            .toCompletableFuture();
+    var unused =
+        handBack(isOfAll ? filesIn(partition) : recall.alone())
+            .thenCompose(
+                told -> {
+                  if (!dropped.isDone()) {
+                    answer(partition, recall, false);
+                  }
+                  return dropped;
+                })
+            .thenRun(() -> answer(partition, recall, true));
+  }
+
+  private List<Long> filesIn(int partition) {
+    return around.writes().files().stream()
+        .filter(inode -> PartitionId.numberOf(inode) == partition)
+        .toList();
+  }
+
+  private CompletableFuture<Void> handBack(List<Long> files) {
+    return CompletableFuture.allOf(
+        files.stream()
+            .filter(file -> rules.contains(Rule.HAND_BACK))
+            .map(file -> around.writes().handBack(file).toCompletableFuture())
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  private void answer(int partition, Recall recall, boolean isDone) {
+    synchronized (cache) {
+      TermKept term = of(partition);
+      (isDone ? term.done : term.heard).add(recall.number());
+    }
+    renew(partition);
+  }
+
+  // ---- the end
+
+  private CompletableFuture<?> giveBack(int partition) {
+    long number;
+    synchronized (cache) {
+      TermKept term = of(partition);
+      if (term.number.isEmpty() || (term.isKeptUp && !ended)) {
+        return CompletableFuture.completedFuture(Done.DONE);
+      }
+      term.number = OptionalLong.empty();
+      cache.termEnds(partition);
+      number = ++questions;
+      term.lastAnswered = number;
+    }
+    var unused = outer.lost(partition);
+    CompletionStage<Result<Done>> asked =
+        around
+            .cluster()
+            .askVolume(id(partition), r -> new VolumeCommand.EndTerm(around.id(), number, r));
+    return asked.toCompletableFuture();
+  }
+
+  CompletionStage<Void> end() {
+    List<Integer> all;
+    synchronized (cache) {
+      ended = true;
+      all = List.copyOf(terms.keySet());
+    }
+    return CompletableFuture.allOf(
+        all.stream().map(this::giveBack).toArray(CompletableFuture<?>[]::new));
+  }
+}

@@ -1,0 +1,19 @@
+package io.troupe.gateway.delegation;
+
+import io.troupe.actors.fs.Attributes;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+
+/** What a {@link Holder} needs of the files that its client has open. */
+public interface Writes {
+  /** Tells the MRC how far the file reaches, if that is news; completes however that ends. */
+  CompletionStage<?> handBack(long inode);
+
+  /** Those that are open, or not flushed. */
+  List<Long> files();
+
+  boolean hasFiles();
+
+  /** What the MRC says, as this client shows it. */
+  Attributes overlay(Attributes attributes);
+}

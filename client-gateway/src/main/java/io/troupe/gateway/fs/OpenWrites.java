@@ -1,0 +1,40 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.gateway.content.Flush;
+import io.troupe.gateway.content.OpenInode;
+import io.troupe.gateway.delegation.Writes;
+import io.troupe.gateway.opens.Handles;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * The open files of a client, as its holder needs them.
+ *
+ * @param flush comes after the holder, which it tells of its questions
+ */
+record OpenWrites(Handles handles, Supplier<Flush> flush) implements Writes {
+  @Override
+  public CompletionStage<?> handBack(long inode) {
+    OpenInode open = handles.ofInode(inode);
+    return open == null ? CompletableFuture.completedFuture(Done.DONE) : flush.get().handBack(open);
+  }
+
+  @Override
+  public List<Long> files() {
+    return handles.all().stream().map(open -> open.file().inode()).toList();
+  }
+
+  @Override
+  public boolean hasFiles() {
+    return !handles.isEmpty();
+  }
+
+  @Override
+  public Attributes overlay(Attributes attributes) {
+    return handles.overlay(attributes);
+  }
+}

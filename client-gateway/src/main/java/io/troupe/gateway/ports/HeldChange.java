@@ -1,0 +1,69 @@
+package io.troupe.gateway.ports;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.delegation.Holder;
+import io.troupe.gateway.delegation.OwnChange;
+import java.util.Optional;
+import java.util.OptionalLong;
+import org.jspecify.annotations.Nullable;
+
+/** One change or open of a client on its way, as its holder has to hear of it. */
+final class HeldChange {
+  private final Holder holder;
+  private final PartitionId partition;
+  private volatile OptionalLong stamp = OptionalLong.empty();
+  private volatile Optional<OwnChange> change = Optional.empty();
+  private volatile Optional<VolumeCommand.OpenFile> open = Optional.empty();
+  private volatile boolean isFirst = true;
+
+  HeldChange(Holder holder, PartitionId partition) {
+    this.holder = holder;
+    this.partition = partition;
+  }
+
+  /** Before each attempt is made. */
+  void asks(Attempt attempt) {
+    if (attempt.again()) {
+      isFirst = false;
+      holder.doubt(partition);
+    }
+    stamp = holder.asks(partition);
+  }
+
+  /** Before it is sent: returns it as that of the holder. */
+  Attempt of(Attempt attempt, VolumeCommand.Repeatable command) {
+    switch (command) {
+      case VolumeCommand.OpenFile c -> open = Optional.of(c);
+      case VolumeCommand.Durable(VolumeCommand.Change c) -> begins(c);
+      case VolumeCommand.Change c -> begins(c);
+      case VolumeCommand.BeginTruncate c -> throw new IllegalArgumentException("a File's: " + c);
+    }
+    return attempt.heldBy(holder.id(), change.filter(OwnChange::wantsAlone).isPresent());
+  }
+
+  private void begins(VolumeCommand.Change command) {
+    if (change.isEmpty()) {
+      change = Optional.of(holder.begins(partition, command));
+    }
+  }
+
+  Attempt ofTruncate(Attempt attempt, long inode) {
+    if (change.isEmpty()) {
+      change = Optional.of(holder.truncateBegins(inode));
+    }
+    return attempt.heldBy(holder.id(), false);
+  }
+
+  /** With its last answer, or without any. */
+  void ended(@Nullable Result<?> result) {
+    Result<?> answer = result == null ? Result.failed(Errno.EIO) : result;
+    change.ifPresent(c -> holder.ended(c, answer, isFirst));
+    if (open.isPresent() && stamp.isPresent()) {
+      holder.read(partition, stamp.getAsLong(), open.get(), answer);
+    }
+  }
+}

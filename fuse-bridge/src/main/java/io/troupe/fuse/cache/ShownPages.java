@@ -1,0 +1,130 @@
+package io.troupe.fuse.cache;
+
+import io.troupe.actors.fs.Attributes;
+import io.troupe.fuse.transport.PageDrops;
+import io.troupe.gateway.delegation.Delegations;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.LongPredicate;
+import java.util.function.Supplier;
+
+/**
+ * The pages that the kernel has of open files; of others the next open decides. A read(2) finds no
+ * old ones from the recall on, since it asks for the attributes first, and these wait. A mapping
+ * does until they are dropped, which the recall waits for, unless a request of this mount is in the
+ * way that may wait for the recall. Thread-safe.
+ */
+public final class ShownPages {
+  /** A read that has a page locked may wait for the truncate that is being told of. */
+  private static final long READ_NANOS = Duration.ofMillis(100).toNanos();
+
+  /** Gigabytes take longer, and the term is not to end over that. */
+  private static final long LONGEST_NANOS = Duration.ofSeconds(1).toNanos();
+
+  private static final class OpenFile {
+    int handles;
+    int reads;
+    int writes;
+    boolean mayHavePages;
+    Optional<CompletableFuture<Void>> awaited = Optional.empty();
+  }
+
+  private final Delegations delegations;
+  private final PageDrops drops;
+  private final Map<Long, OpenFile> files = new HashMap<>();
+
+  ShownPages(Delegations delegations, PageDrops drops) {
+    this.delegations = delegations;
+    this.drops = drops;
+  }
+
+  /**
+   * Before the kernel gets a handle.
+   *
+   * @param isUnchanged by these attributes the file is as it was when the kernel got its pages
+   * @return whether they may stay
+   */
+  public boolean opened(Attributes a, boolean isUnchanged) {
+    opened(a.inode(), isUnchanged);
+    return isUnchanged && (!delegations.areTaken() || delegations.validNanos(a) > 0);
+  }
+
+  /** Of a handle that it has, or gets. */
+  public synchronized void opened(long inode, boolean mayHavePages) {
+    OpenFile file = files.computeIfAbsent(inode, i -> new OpenFile());
+    file.handles++;
+    file.mayHavePages |= mayHavePages;
+  }
+
+  public synchronized void released(long inode) {
+    files.computeIfPresent(inode, (i, file) -> --file.handles == 0 ? null : file);
+  }
+
+  /** Carries a READ out. */
+  public <T> CompletionStage<T> reading(long inode, Supplier<CompletionStage<T>> read) {
+    return during(inode, 1, 0, read);
+  }
+
+  /** Carries a WRITE out. */
+  public <T> CompletionStage<T> writing(long inode, Supplier<CompletionStage<T>> write) {
+    return during(inode, 0, 1, write);
+  }
+
+  private <T> CompletionStage<T> during(
+      long inode, int reads, int writes, Supplier<CompletionStage<T>> request) {
+    OpenFile file;
+    Optional<CompletableFuture<Void>> awaited;
+    synchronized (this) {
+      file = files.getOrDefault(inode, new OpenFile());
+      file.mayHavePages = true;
+      file.reads += reads;
+      file.writes += writes;
+      awaited = file.awaited.filter(dropped -> !dropped.isDone());
+    }
+    if (awaited.isPresent()) {
+      var unused =
+          KernelCache.until(awaited.get(), System.nanoTime() + (writes > 0 ? 0 : READ_NANOS));
+    }
+    return request
+        .get()
+        .whenComplete(
+            (result, failure) -> {
+              synchronized (this) {
+                file.reads -= reads;
+                file.writes -= writes;
+              }
+            });
+  }
+
+  synchronized List<Long> inodes(LongPredicate which) {
+    return files.keySet().stream().filter(which::test).toList();
+  }
+
+  /** Empty where there is nothing to wait for. */
+  Optional<CompletableFuture<Void>> recalled(long inode) {
+    CompletableFuture<Void> dropped = new CompletableFuture<>();
+    Optional<CompletableFuture<Void>> before;
+    long patience;
+    synchronized (this) {
+      OpenFile file = files.get(inode);
+      if (file == null || !file.mayHavePages) {
+        return Optional.empty();
+      }
+      file.mayHavePages = false;
+      before = file.awaited;
+      file.awaited = Optional.of(dropped);
+      patience = file.writes > 0 ? 0 : file.reads > 0 ? READ_NANOS : LONGEST_NANOS;
+    }
+    drops.drop(inode, 0);
+    var unused = drops.dropped(inode).thenRun(() -> dropped.complete(null));
+    if (before.isPresent()) { // what lets this one go on is in the way of that one, too
+      var ignored = dropped.thenRun(() -> before.get().complete(null));
+    }
+    return Optional.of(KernelCache.until(dropped, System.nanoTime() + patience));
+  }
+}

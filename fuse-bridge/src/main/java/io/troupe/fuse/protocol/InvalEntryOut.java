@@ -1,0 +1,38 @@
+package io.troupe.fuse.protocol;
+
+import io.troupe.actors.fs.Name;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+
+/**
+ * A word to the kernel that a name is not as it was, {@code fuse_notify_inval_entry_out}. In front
+ * goes a {@link ReplyHeader} with {@link #CODE} as error and 0 as unique. The kernel takes the lock
+ * of the directory for it.
+ *
+ * <pre>
+ *   0               8                 12          16
+ *   | directory u64 | name length u32 | flags u32 | name | 0 |
+ * </pre>
+ */
+public final class InvalEntryOut {
+  public static final int CODE = 3;
+
+  /** It asks again before the next use, and leaves alone what is mounted there. From Linux 6.2. */
+  public static final int EXPIRE_ONLY = 1;
+
+  private static final int NAME = 16;
+
+  private InvalEntryOut() {}
+
+  public static int bytes(Name name) {
+    return NAME + name.length() + 1;
+  }
+
+  public static void write(MemorySegment s, long at, long directory, Name name, int flags) {
+    Fields.u64(s, at, directory);
+    Fields.u32(s, at + 8, name.length());
+    Fields.u32(s, at + 12, flags);
+    MemorySegment.copy(name.bytes(), 0, s, ValueLayout.JAVA_BYTE, at + NAME, name.length());
+    s.set(ValueLayout.JAVA_BYTE, at + NAME + name.length(), (byte) 0);
+  }
+}

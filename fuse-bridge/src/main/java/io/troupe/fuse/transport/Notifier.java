@@ -1,0 +1,137 @@
+package io.troupe.fuse.transport;
+
+import io.troupe.actors.fs.Name;
+import io.troupe.fuse.libc.CallState;
+import io.troupe.fuse.protocol.InvalEntryOut;
+import io.troupe.fuse.protocol.InvalInodeOut;
+import io.troupe.fuse.protocol.ReplyHeader;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionHandler;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.StampedLock;
+import java.util.function.LongSupplier;
+import java.util.function.ObjLongConsumer;
+
+/**
+ * Tells the kernel what nobody has asked for. For names and pages it waits until requests are
+ * answered that have them locked: those are told by threads of their own. Thread-safe.
+ */
+public final class Notifier {
+  /** One may wait for each request that is under way; beyond so many they take turns. */
+  private static final int THREADS = 128;
+
+  private static final int ENOENT = 2;
+
+  /** FUSE_NOTIFY_RESEND */
+  private static final int RESEND = 7;
+
+  private final ThreadPoolExecutor inTurn =
+      pool(1, new LinkedBlockingQueue<>(), (task, pool) -> {});
+  private final ThreadPoolExecutor atOnce =
+      pool(THREADS, new SynchronousQueue<>(), (task, pool) -> inTurn.execute(task));
+
+  /** Held for reading while the channel is used. */
+  private final StampedLock use = new StampedLock();
+
+  private volatile Optional<Channel> channel = Optional.empty();
+
+  private static ThreadPoolExecutor pool(
+      int most, BlockingQueue<Runnable> queue, RejectedExecutionHandler full) {
+    return new ThreadPoolExecutor(
+        0,
+        most,
+        10,
+        TimeUnit.SECONDS,
+        queue,
+        Thread.ofPlatform().daemon().name("fuse-notify").factory(),
+        full);
+  }
+
+  /** Until then, and after the end, the kernel has nothing to be told of. */
+  public void begin(Channel to) {
+    channel = Optional.of(to);
+  }
+
+  /**
+   * It drops an inode's attributes and access control lists; does not wait.
+   *
+   * @return false where it does not have the inode, or not yet
+   */
+  public boolean attributes(long inode) {
+    return send(
+            InvalInodeOut.CODE,
+            InvalInodeOut.BYTES,
+            (m, at) -> InvalInodeOut.writeAttributesOnly(m, at, inode))
+        != -ENOENT;
+  }
+
+  /**
+   * It drops a name.
+   *
+   * @param flags of {@link InvalEntryOut}
+   */
+  public CompletableFuture<Void> name(long directory, Name name, int flags) {
+    return CompletableFuture.runAsync(
+        () -> {
+          int unused =
+              send(
+                  InvalEntryOut.CODE,
+                  InvalEntryOut.bytes(name),
+                  (m, at) -> InvalEntryOut.write(m, at, directory, name, flags));
+        },
+        atOnce);
+  }
+
+  /**
+   * It drops all pages behind an offset, and the attributes with them.
+   *
+   * @param from asked when that begins
+   */
+  CompletableFuture<Void> pages(long inode, LongSupplier from) {
+    return CompletableFuture.runAsync(
+        () -> {
+          int unused =
+              send(
+                  InvalInodeOut.CODE,
+                  InvalInodeOut.BYTES,
+                  (m, at) -> InvalInodeOut.write(m, at, inode, from.getAsLong()));
+        },
+        atOnce);
+  }
+
+  /** It sends all requests once more that were read and not answered; false where it cannot. */
+  public boolean resend() {
+    return send(RESEND, 0, (m, at) -> {}) == 0;
+  }
+
+  private int send(int code, int bodyBytes, ObjLongConsumer<MemorySegment> body) {
+    long stamp = use.tryReadLock();
+    if (stamp == 0) {
+      return 0;
+    }
+    try (Arena arena = Arena.ofConfined()) {
+      int bytes = ReplyHeader.BYTES + bodyBytes;
+      MemorySegment m = arena.allocate(bytes, Long.BYTES);
+      ReplyHeader.write(m, 0, bytes, code, 0);
+      body.accept(m, ReplyHeader.BYTES);
+      CallState state = CallState.in(arena.allocate(CallState.BYTES, Long.BYTES));
+      return channel.map(c -> c.send(m.address(), bytes, state)).orElse(0);
+    } finally {
+      use.unlockRead(stamp);
+    }
+  }
+
+  /** Sends nothing more. True when no thread uses the channel any more. */
+  public boolean end(Duration limit) throws InterruptedException {
+    channel = Optional.empty();
+    return use.tryWriteLock(limit.toNanos(), TimeUnit.NANOSECONDS) != 0;
+  }
+}

@@ -1,0 +1,386 @@
+package io.troupe.mrc.delegation;
+
+import io.troupe.actors.delegation.Recall;
+import io.troupe.actors.delegation.Term;
+import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.volume.VolumeCommand;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * The delegations of one partition. Nothing says to a holder that it has one: it has what it has
+ * read or changed, until it is recalled. A holder that does not answer a recall in time is given
+ * up, when its term is over by its own clock, too.
+ *
+ * <p>Time is counted in ticks, which do not come while the process stands still: nobody is given up
+ * for that. One thread, no I/O, no clock.
+ */
+public final class Grants {
+  /** At least so much lies between two. */
+  public static final Duration TICK = Duration.ofMillis(250);
+
+  /** Of a term, and for a recall. As long as a master's lease: after its death nothing is left. */
+  private static final int TERM_TICKS = 12;
+
+  /** Who is not heard of for so long is given up, though nobody waits for it. */
+  private static final int SILENT_TICKS = 40;
+
+  /** Of all holders, about 30 MB; each has its share, and at least {@link #LEAST}. */
+  private static final int MOST = 1 << 18;
+
+  private static final int LEAST = 16;
+  private static final int MAX_RECALLED = 1_024;
+  private static final int MAX_REPEATED = 64;
+
+  /** More are forgotten, and asked again. */
+  private static final int MAX_PARKED = 10_000;
+
+  /** What it has to tell. */
+  public interface Port {
+    void recall(ActorRef<SessionEvent> session, Recall recall);
+
+    /** The records need not name it any more. */
+    void gone(long holder);
+  }
+
+  private final Port port;
+  private final Set<Rule> rules;
+  private final Map<Long, Holder> holders = new LinkedHashMap<>();
+  private final Holdings holdings = new Holdings();
+
+  /** By the batch under way: the records may show it before it is recalled. */
+  private final Set<Long> changing = new HashSet<>();
+
+  private final List<Runnable> parked = new ArrayList<>();
+  private long numbers;
+  private long tick;
+
+  /**
+   * Nobody holds anything.
+   *
+   * @param random numbers of terms and recalls follow it, and are no other Volume's
+   */
+  public Grants(Port port, long random, Set<Rule> rules) {
+    this.port = port;
+    this.numbers = random;
+    this.rules = rules;
+  }
+
+  /** Whether nobody has a term. */
+  public boolean isIdle() {
+    return holders.isEmpty();
+  }
+
+  // ---- terms
+
+  /** An earlier Volume may have given anything to those whom the records name. */
+  public void begin(List<Long> noted) {
+    if (rules.contains(Rule.RECALL_ALL_AT_BEGIN)) {
+      for (long id : noted) {
+        Holder holder = holder(id);
+        holder.isNoted = true;
+        recall(holder, Recall.Cause.ALL, List.of(), List.of());
+      }
+    }
+  }
+
+  private Holder holder(long id) {
+    return holders.computeIfAbsent(id, i -> new Holder(i, ++numbers, tick));
+  }
+
+  /** Whether it does not know yet that this Volume has begun. */
+  public boolean isBehind(long id) {
+    Holder holder = holders.get(id);
+    return holder != null && holder.session.isEmpty();
+  }
+
+  /** Whether the records name it; it is not to be told of a term before. */
+  public boolean isNoted(long id) {
+    Holder holder = holders.get(id);
+    return holder != null && holder.isNoted;
+  }
+
+  /** They do now. False where it was given up meanwhile. */
+  public boolean noted(long id, long term) {
+    Holder holder = holders.get(id);
+    if (holder == null || holder.term != term) {
+      return false;
+    }
+    holder.isNoted = true;
+    return true;
+  }
+
+  public Term renew(VolumeCommand.RenewTerm c) {
+    Holder holder = holder(c.holder());
+    if (c.number() > holder.number) {
+      holder.number = c.number();
+      holder.session = Optional.of(c.session());
+      holder.most = c.most();
+    }
+    holder.renewedTick = tick;
+    c.heard().forEach(n -> Optional.ofNullable(holder.recalls.get(n)).ifPresent(Grants::heard));
+    c.done().forEach(n -> Optional.ofNullable(holder.recalls.get(n)).ifPresent(this::done));
+    long since = rules.contains(Rule.SHORTEN_TERMS) ? holder.owesSince(tick) : tick;
+    List<Recall> repeated =
+        holder.recalls.values().stream()
+            .filter(r -> r.tick < tick - 1 || r.recall.cause() == Recall.Cause.ALL)
+            .limit(MAX_REPEATED)
+            .map(r -> r.recall)
+            .toList();
+    return new Term(holder.term, (int) ((since + TERM_TICKS - tick) * TICK.toMillis()), repeated);
+  }
+
+  public void end(VolumeCommand.EndTerm c) {
+    Holder holder = holders.get(c.holder());
+    if (holder != null && c.number() > holder.number) {
+      giveUp(holder);
+    }
+  }
+
+  public void tick() {
+    tick++;
+    holders.values().stream()
+        .filter(h -> tick - h.owesSince(tick) > TERM_TICKS || tick - h.renewedTick > SILENT_TICKS)
+        .toList()
+        .forEach(this::giveUp);
+  }
+
+  private void giveUp(Holder holder) {
+    holders.remove(holder.id);
+    holdings.removeAll(holder);
+    port.gone(holder.id);
+    List.copyOf(holder.recalls.values()).forEach(this::done);
+  }
+
+  // ---- recalls
+
+  private void recall(Holder holder, Recall.Cause cause, List<Long> subjects, List<Long> alone) {
+    Recall recall = new Recall(++numbers, cause, subjects, alone);
+    holdings.begun(new OpenRecall(holder, recall, tick));
+    holder.session.ifPresent(session -> port.recall(session, recall));
+  }
+
+  private void takeBack(Holder holder, Recall.Cause cause, List<Long> subjects) {
+    List<Long> alone = new ArrayList<>();
+    for (Long subject : subjects) {
+      if (holdings.remove(holder, subject)) {
+        alone.add(subject);
+      }
+    }
+    recall(holder, cause, subjects, alone);
+  }
+
+  private static void heard(OpenRecall r) {
+    if (!r.isHeard) {
+      r.isHeard = true;
+      r.whenHeard.forEach(Runnable::run);
+    }
+  }
+
+  private void done(OpenRecall r) {
+    holdings.ended(r);
+    heard(r);
+    r.whenDone.forEach(Runnable::run);
+  }
+
+  private void grant(long id, List<Long> subjects) {
+    Holder holder = holders.get(id);
+    if (holder == null || holder.session.isEmpty()) {
+      return;
+    }
+    subjects.forEach(subject -> holdings.add(holder, subject));
+    int most = Math.max(LEAST, Math.min(holder.most, MOST / holders.size()));
+    while (holder.subjects.size() > most) {
+      int some = Math.min(MAX_RECALLED, most / 4);
+      takeBack(holder, Recall.Cause.ROOM, holder.subjects.keySet().stream().limit(some).toList());
+    }
+  }
+
+  // ---- reads
+
+  /**
+   * Whether these subjects may be shown now; the reader holds them then.
+   *
+   * @param reader 0 for nobody who holds anything
+   * @param again is run when it may be so, if it is not now
+   */
+  public boolean admits(long reader, List<Long> subjects, Runnable again) {
+    askWriters(reader, subjects);
+    Wait wait = untilHeard(subjects, again);
+    if (!wait.isForNothing()) {
+      wait.go();
+      return false;
+    }
+    if (parks(subjects, again)) {
+      return false;
+    }
+    grant(reader, subjects);
+    return true;
+  }
+
+  /**
+   * For a read of many that was not admitted: some of them may be busy at any time. What has become
+   * a writer's since is shown as it was before, and recalled from the reader at once.
+   *
+   * @param answer with the records as they are now
+   */
+  public void admitAgain(long reader, List<Long> subjects, Runnable again, Runnable answer) {
+    if (parks(subjects, again)) {
+      return;
+    }
+    Set<Long> unsure = new LinkedHashSet<>();
+    for (Long subject : subjects) {
+      if (otherWriter(reader, subject).isPresent()) {
+        unsure.add(subject);
+      }
+    }
+    for (OpenRecall r : holdings.recalls(subjects)) {
+      if (!r.isHeard) {
+        unsure.addAll(r.recall.alone());
+      }
+    }
+    grant(reader, subjects.stream().filter(s -> !unsure.contains(s)).toList());
+    Holder holder = holders.get(reader);
+    if (holder != null && !unsure.isEmpty()) {
+      recall(holder, Recall.Cause.CHANGED, List.copyOf(unsure), List.of());
+    }
+    untilHeard(subjects, answer).go();
+  }
+
+  private Optional<Holder> otherWriter(long reader, Long subject) {
+    return holdings.writer(subject).filter(h -> h.id != reader);
+  }
+
+  private void askWriters(long reader, List<Long> subjects) {
+    if (!rules.contains(Rule.ASK_THE_WRITER)) {
+      return;
+    }
+    Map<Holder, List<Long>> asked = new LinkedHashMap<>();
+    for (Long subject : subjects) {
+      otherWriter(reader, subject)
+          .ifPresent(
+              writer -> {
+                writer.subjects.put(subject, false);
+                asked.computeIfAbsent(writer, h -> new ArrayList<>()).add(subject);
+              });
+    }
+    asked.forEach((writer, files) -> recall(writer, Recall.Cause.WANTED, List.of(), files));
+  }
+
+  private Wait untilHeard(List<Long> subjects, Runnable action) {
+    Wait wait = new Wait(action);
+    for (OpenRecall r : holdings.unheard(subjects)) {
+      if (rules.contains(Rule.READS_WAIT) || !r.recall.alone().isEmpty()) {
+        wait.untilHeard(r);
+      }
+    }
+    return wait;
+  }
+
+  private boolean parks(List<Long> subjects, Runnable again) {
+    boolean parks = !changing.isEmpty() && subjects.stream().anyMatch(changing::contains);
+    if (parks && parked.size() < MAX_PARKED) {
+      parked.add(again);
+    }
+    return parks;
+  }
+
+  // ---- changes
+
+  /** The batch that is about to be committed changes these. */
+  public void changing(List<Long> subjects) {
+    if (!isIdle() && rules.contains(Rule.READS_WAIT_FOR_THE_BATCH)) {
+      changing.addAll(subjects);
+    }
+  }
+
+  /** Whatever became of it. Returns the reads that have waited, to be run before the next one. */
+  public List<Runnable> batchEnded() {
+    changing.clear();
+    List<Runnable> waited = List.copyOf(parked);
+    parked.clear();
+    return waited;
+  }
+
+  /**
+   * One operation of the batch is committed.
+   *
+   * @param alone a file among the subjects that its author writes to alone from now on
+   * @return runs its answers when they may be given; to be used at once
+   */
+  public Executor changed(
+      Author author, List<Long> subjects, OptionalLong alone, boolean succeeded) {
+    if (isIdle()) {
+      return Runnable::run;
+    }
+    List<OpenRecall> awaited =
+        subjects.isEmpty() ? underWay(author) : recallFromOthers(author, subjects);
+    List<OpenRecall> unheard = subjects.isEmpty() ? List.of() : holdings.unheard(subjects);
+    if (rules.contains(Rule.SHOW_CHANGES_WHOLE)) {
+      unheard.stream()
+          .filter(r -> r.recall.cause() != Recall.Cause.ALL)
+          .forEach(r -> holdings.tellOf(r, subjects));
+    }
+    grant(author.holder(), subjects);
+    Holder holder = holders.get(author.holder());
+    if (holder != null && alone.isPresent() && subjects.contains(alone.getAsLong())) {
+      holder.subjects.replace(alone.getAsLong(), true);
+    }
+    boolean untilDone =
+        succeeded && rules.contains(subjects.isEmpty() ? Rule.REPEATS_WAIT : Rule.CHANGES_WAIT);
+    return (awaited.isEmpty() && unheard.isEmpty()) || author.waits() == Author.Waits.FOR_NONE
+        ? Runnable::run
+        : answer -> {
+          Wait wait = new Wait(answer);
+          unheard.forEach(wait::untilHeard);
+          for (OpenRecall r : awaited) {
+            // The author's own kernel may wait for this answer before it drops anything.
+            if (untilDone && r.holder.id != author.holder()) {
+              wait.untilDone(r);
+            } else {
+              wait.untilHeard(r);
+            }
+          }
+          wait.go();
+        };
+  }
+
+  private List<OpenRecall> underWay(Author author) {
+    return author.waits() == Author.Waits.FOR_ANY
+        ? holdings.recalls().stream().filter(r -> r.matters).toList()
+        : List.of();
+  }
+
+  /** Returns all recalls of them, earlier ones included. */
+  private List<OpenRecall> recallFromOthers(Author author, List<Long> subjects) {
+    long before = numbers;
+    Map<Holder, List<Long>> others = new LinkedHashMap<>();
+    for (Long subject : subjects) {
+      for (Holder holder : holdings.of(subject)) {
+        if (holder.id != author.holder()) {
+          others.computeIfAbsent(holder, h -> new ArrayList<>()).add(subject);
+        }
+      }
+    }
+    others.forEach(
+        (h, some) -> takeBack(h, Recall.Cause.CHANGED, some.stream().distinct().toList()));
+    List<OpenRecall> all = new ArrayList<>();
+    for (OpenRecall r : holdings.recalls(subjects)) {
+      r.matters = true;
+      if (r.recall.number() - before > 0 || rules.contains(Rule.WAIT_FOR_EARLIER_RECALLS)) {
+        all.add(r);
+      }
+    }
+    return all;
+  }
+}

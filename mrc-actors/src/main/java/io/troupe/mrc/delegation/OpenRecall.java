@@ -1,0 +1,35 @@
+package io.troupe.mrc.delegation;
+
+import io.troupe.actors.delegation.Recall;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/** A recall that is not done, and who waits for it. */
+final class OpenRecall {
+  final Holder holder;
+  final Recall recall;
+  final long tick;
+  final List<Runnable> whenHeard = new ArrayList<>(0);
+  final List<Runnable> whenDone = new ArrayList<>(0);
+
+  /** Beside its own: who saw these as they are would know more than its holder. */
+  final Set<Long> telling = new HashSet<>(0);
+
+  boolean isHeard;
+
+  /** False while all that its holder may still show is true. */
+  boolean matters;
+
+  OpenRecall(Holder holder, Recall recall, long tick) {
+    this.holder = holder;
+    this.recall = recall;
+    this.tick = tick;
+    this.matters = recall.cause() != Recall.Cause.ROOM || !recall.alone().isEmpty();
+  }
+
+  List<Long> concerned() {
+    return recall.subjects().isEmpty() ? recall.alone() : recall.subjects();
+  }
+}

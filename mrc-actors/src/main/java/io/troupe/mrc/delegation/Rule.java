@@ -1,0 +1,23 @@
+package io.troupe.mrc.delegation;
+
+/** What the promise of {@link Grants} rests on. Only tests leave a rule out, to see it missed. */
+public enum Rule {
+  /** A change is answered when its recalls are done. */
+  CHANGES_WAIT,
+  /** Also for those that were under way before it. */
+  WAIT_FOR_EARLIER_RECALLS,
+  /** So is an attempt that finds it carried out. */
+  REPEATS_WAIT,
+  /** A read shows a change when all have heard of it. */
+  READS_WAIT,
+  /** Also one that was made together with it, or on top of it. */
+  SHOW_CHANGES_WHOLE,
+  /** And not while it is being committed. */
+  READS_WAIT_FOR_THE_BATCH,
+  /** Who writes alone tells how far before others look. */
+  ASK_THE_WRITER,
+  /** A Volume that begins anew recalls all from those whom the records name. */
+  RECALL_ALL_AT_BEGIN,
+  /** Who does not answer a recall gets no more time than it has. */
+  SHORTEN_TERMS
+}

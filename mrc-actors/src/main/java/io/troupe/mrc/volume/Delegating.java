@@ -1,0 +1,171 @@
+package io.troupe.mrc.volume;
+
+import io.troupe.actors.delegation.Recall;
+import io.troupe.actors.delegation.Subjects;
+import io.troupe.actors.delegation.Term;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.DirectoryEntry;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.delegation.Grants;
+import io.troupe.mrc.delegation.Rule;
+import io.troupe.mrc.namespace.Namespace;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * What a Volume does about delegations: carries out what {@link Grants} says, keeps the records
+ * that name holders, and tells which subjects a read shows.
+ */
+final class Delegating implements Grants.Port {
+  private final PartitionId partition;
+  private final Namespace namespace;
+  private final Surroundings around;
+  private final Consumer<QueuedChange<?>> changes;
+  private final Grants grants;
+  private boolean ticks;
+
+  Delegating(
+      PartitionId partition,
+      Namespace namespace,
+      Surroundings around,
+      Consumer<QueuedChange<?>> changes,
+      Incarnation incarnation,
+      Set<Rule> rules) {
+    this.partition = partition;
+    this.namespace = namespace;
+    this.around = around;
+    this.changes = changes;
+    this.grants = new Grants(this, incarnation.number(), rules);
+  }
+
+  Grants grants() {
+    return grants;
+  }
+
+  /** When the records count for the first time, before anything is answered. */
+  void begin() {
+    grants.begin(namespace.holders());
+    tickLater();
+  }
+
+  private void tickLater() {
+    if (!ticks && !grants.isIdle()) {
+      ticks = true;
+      around.later(
+          Grants.TICK,
+          () -> {
+            ticks = false;
+            tickLater();
+            grants.tick();
+          });
+    }
+  }
+
+  void renew(VolumeCommand.RenewTerm c) {
+    Term term = grants.renew(c);
+    tickLater();
+    if (grants.isNoted(c.holder())) {
+      c.replyTo().tell(Result.ok(term));
+      return;
+    }
+    changes.accept(
+        QueuedChange.<Done>reclaiming(
+            n -> n.addHolder(c.holder()),
+            noted -> {
+              if (noted instanceof Result.Ok<Done> && !grants.noted(c.holder(), term.number())) {
+                c.refuse(Errno.EAGAIN, "the term has ended before it began");
+              } else {
+                c.replyTo().tell(noted.map(done -> term));
+              }
+            }));
+  }
+
+  /** Answered behind the change of the records: the next Volume waits for nobody who has left. */
+  void end(VolumeCommand.EndTerm c) {
+    grants.end(c);
+    changes.accept(QueuedChange.reclaiming(n -> Result.ok(Done.DONE), c.replyTo()::tell));
+  }
+
+  @Override
+  public void recall(ActorRef<SessionEvent> session, Recall recall) {
+    session.tell(new SessionEvent.Recalled(partition, recall));
+  }
+
+  /** Where it fails, the next Volume waits for it once, and tries again. */
+  @Override
+  public void gone(long holder) {
+    changes.accept(QueuedChange.reclaiming(n -> n.removeHolder(holder), result -> {}));
+  }
+
+  /** See {@link Grants#admits}; a listing shows more, see {@link #lists}. */
+  boolean admits(long reader, VolumeCommand.Read read, Runnable again) {
+    return grants.isIdle() || grants.admits(reader, subjects(read), again);
+  }
+
+  private List<Long> subjects(VolumeCommand.Read read) {
+    return switch (read) {
+      case VolumeCommand.Lookup c -> subjects(c);
+      case VolumeCommand.GetAttributes c -> List.of(c.inode());
+      case VolumeCommand.Describe c -> List.of(c.inode());
+      case VolumeCommand.GetXattr c -> List.of(c.inode());
+      case VolumeCommand.ListXattrs c -> List.of(c.inode());
+      case VolumeCommand.Follow c -> List.of(c.inode());
+      case VolumeCommand.FollowAll c -> c.inodes();
+      case VolumeCommand.ReadDirectory c -> List.of();
+      case VolumeCommand.ReadLink c -> List.of(); // never changes
+      case VolumeCommand.GetUsage c -> List.of();
+    };
+  }
+
+  /** A commit that is seen between this look and the answer changes the name, and is waited for. */
+  private List<Long> subjects(VolumeCommand.Lookup c) {
+    long name = c.name().isDots() ? c.parent() : Subjects.ofName(c.parent(), c.name());
+    long target = c.name().length() > Name.MAX_BYTES ? 0 : namespace.target(c.parent(), c.name());
+    return isHere(target) ? List.of(name, target) : List.of(name);
+  }
+
+  private boolean isHere(long inode) {
+    return inode != 0 && PartitionId.numberOf(inode) == partition.number();
+  }
+
+  /**
+   * Has a page of a listing answered, or looked at again.
+   *
+   * @param hasWaited it was looked at before
+   */
+  void lists(
+      long reader,
+      long directory,
+      DirectoryPage page,
+      boolean hasWaited,
+      Runnable again,
+      Runnable answer) {
+    if (grants.isIdle()) {
+      answer.run();
+      return;
+    }
+    List<Long> subjects = new ArrayList<>(2 * page.entries().size() + 1);
+    subjects.add(directory);
+    for (DirectoryEntry e : page.entries()) {
+      subjects.add(Subjects.ofName(directory, e.name()));
+      if (isHere(e.attributes().inode())) {
+        subjects.add(e.attributes().inode());
+      }
+    }
+    if (hasWaited) {
+      grants.admitAgain(reader, subjects, again, answer);
+    } else if (grants.admits(reader, subjects, again)) {
+      answer.run();
+    }
+  }
+}

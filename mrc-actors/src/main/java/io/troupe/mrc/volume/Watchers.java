@@ -1,0 +1,64 @@
+package io.troupe.mrc.volume;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.notice.Notices;
+import io.troupe.actors.volume.VolumeCommand;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * Answers those who watch a partition. They are told only what is on the disk: else a loss of power
+ * would give the same numbers to other changes.
+ */
+final class Watchers {
+  /** Less than a client waits for an answer. */
+  private static final Duration WAIT = Duration.ofMillis(500);
+
+  /** More are answered at once. */
+  private static final int MAX_WAITING = 1_000;
+
+  private final Surroundings around;
+  private final Consumer<QueuedChange<?>> changes;
+  private final Set<VolumeCommand.Watch> waiting = new LinkedHashSet<>();
+
+  Watchers(Surroundings around, Consumer<QueuedChange<?>> changes) {
+    this.around = around;
+    this.changes = changes;
+  }
+
+  void watch(VolumeCommand.Watch c) {
+    changes.accept(
+        QueuedChange.<Notices>reclaiming(n -> n.watch(c.from()), found -> found(c, found)));
+  }
+
+  private void found(VolumeCommand.Watch c, Result<Notices> found) {
+    if (found instanceof Result.Ok<Notices>(Notices n) && n.next() != c.from()) {
+      changes.accept(
+          QueuedChange.sync(
+              synced ->
+                  c.replyTo().tell(synced instanceof Result.Failed<Done> f ? f.as() : found)));
+    } else if (found instanceof Result.Ok<Notices> && c.waits() && waiting.size() < MAX_WAITING) {
+      waiting.add(c);
+      around.later(
+          WAIT,
+          () -> {
+            if (waiting.remove(c)) {
+              c.replyTo().tell(found);
+            }
+          });
+    } else {
+      c.replyTo().tell(found);
+    }
+  }
+
+  /** A batch with notices was committed. */
+  void wake() {
+    List<VolumeCommand.Watch> woken = List.copyOf(waiting);
+    waiting.clear();
+    woken.forEach(c -> watch(new VolumeCommand.Watch(c.from(), false, c.replyTo())));
+  }
+}

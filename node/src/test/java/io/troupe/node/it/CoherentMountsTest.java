@@ -1,0 +1,176 @@
+package io.troupe.node.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.IntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/**
+ * No mount shows the past: four of one volume, with the kernel's caches on. {@code -Dpairs=N} has
+ * another number of each kind of {@link Pairs}.
+ */
+@RequiresMount
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Execution(ExecutionMode.SAME_THREAD)
+final class CoherentMountsTest {
+  private static final int PAIRS = Integer.getInteger("pairs", 150);
+
+  private final List<Path> mounts = new ArrayList<>();
+  private Optional<SharedVolume> volume = Optional.empty();
+
+  @BeforeAll
+  void mount(@TempDir Path dir) throws IOException {
+    SharedVolume shared = new SharedVolume(dir);
+    volume = Optional.of(shared);
+    mounts.add(shared.first());
+    for (int i = 0; i < 3; i++) {
+      mounts.add(shared.mount("home"));
+    }
+  }
+
+  @AfterAll
+  void unmount() {
+    volume.ifPresent(SharedVolume::close);
+  }
+
+  /** A new one, as each mount has it. */
+  private List<Path> directory(String name) throws IOException {
+    Files.createDirectory(mounts.getFirst().resolve(name));
+    return mounts.stream().map(m -> m.resolve(name)).toList();
+  }
+
+  private static void atOnce(List<Path> places, IntFunction<String> script) {
+    String all =
+        IntStream.range(0, places.size())
+            .mapToObj(
+                i -> "(set -e; cd %s; %s) & p%d=$!\n".formatted(places.get(i), script.apply(i), i))
+            .collect(Collectors.joining());
+    Shell.run(
+        Path.of("/"),
+        all
+            + IntStream.range(0, places.size())
+                .mapToObj(i -> "wait $p" + i)
+                .collect(Collectors.joining(" && ")));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void whatHasReturnedIsSeenByTheNextCallOfEachMount(Pairs.Kind kind) throws IOException {
+    try (Pairs pairs = new Pairs(directory(kind.name()))) {
+      pairs.run(kind, PAIRS);
+    }
+  }
+
+  @Test
+  void whoIsLetInByAListIsLetInAndKeptOutAtOnce() throws IOException {
+    List<Path> in = directory("acl");
+    String reads =
+        "(cd %s && setpriv --reuid 1234 --regid 1234 --clear-groups cat f)".formatted(in.get(1));
+
+    Shell.run(
+        in.getFirst(),
+        "set -e; touch f; chmod 600 f; for i in 1 2 3 4 5; do setfacl -m u:1234:r f; %s; setfacl -m u:1234:- f; if %s; then exit 1; fi; done"
+            .formatted(reads, reads));
+
+    assertThat(Shell.run(in.get(2), "getfacl -n f")).contains("user:1234:---");
+  }
+
+  @Test
+  void mountsThatReplaceTheSameNameAtOnceAllGetOn() throws IOException {
+    List<Path> in = directory("same");
+
+    atOnce(
+        in,
+        i ->
+            "for n in $(seq 40); do echo %d $n >t%d; mv t%d name; test -s name; done"
+                .formatted(i, i, i));
+
+    assertThat(in.stream().map(d -> Shell.run(d, "ls; cat name")).distinct())
+        .singleElement()
+        .asString()
+        .matches("name\n[0-3] 40\n");
+  }
+
+  @Test
+  void sqliteCountsOverFourMounts() throws IOException {
+    List<Path> in = directory("sqlite");
+    Shell.run(in.getFirst(), "sqlite3 db 'create table t(n integer primary key, x)'");
+    String insert =
+        "begin immediate; insert into t select coalesce(max(n), 0) + 1, randomblob(3000) from t; commit;";
+
+    atOnce(
+        in, i -> "yes '%s' | head -25 | sqlite3 -bail -cmd '.timeout 100000' db".formatted(insert));
+
+    assertThat(
+            Shell.run(
+                in.getLast(),
+                "sqlite3 db 'pragma integrity_check; select count(*), max(n) from t'"))
+        .isEqualTo("ok\n100|100\n");
+  }
+
+  @Test
+  void sqliteWithItsLogCountsInOneMount() throws IOException {
+    List<Path> in = directory("wal");
+    Path one = in.get(1);
+    Shell.run(one, "sqlite3 db 'pragma journal_mode=wal; create table t(x)'");
+
+    atOnce(
+        List.of(one, one),
+        i ->
+            "yes 'insert into t values (randomblob(3000));' | head -50 | sqlite3 -bail -cmd '.timeout 100000' db");
+
+    assertThat(
+            Shell.run(in.getLast(), "sqlite3 db 'pragma integrity_check; select count(*) from t'"))
+        .isEqualTo("ok\n100\n");
+  }
+
+  @Test
+  void gitIsReadInOneMountWhileAnotherCommits() throws IOException {
+    List<Path> in = directory("git");
+    String commit = "git add . && git -c user.name=t -c user.email=t@example.org commit -qm n";
+    Shell.run(in.getFirst(), "git init -q . && echo 0 >n && " + commit);
+
+    atOnce(
+        in.subList(1, 3),
+        i ->
+            i == 0
+                ? "for n in $(seq 12); do echo $n >n; %s; test $(git -C %s show HEAD:n) = $n; done"
+                    .formatted(commit, in.get(3))
+                : "for n in $(seq 20); do git log -p >/dev/null; done");
+
+    assertThat(Shell.run(in.getLast(), "git fsck && git rev-list --count HEAD")).isEqualTo("13\n");
+  }
+
+  @Test
+  void aMountThatStandsStillIsNotWaitedForAndShowsNoPastWhenItGoesOn() throws IOException {
+    List<Path> in = directory("frozen");
+    Files.writeString(in.get(3).resolve("f"), "before");
+    assertThat(in.get(3).resolve("f")).hasContent("before");
+    TroupeProcess frozen = volume.orElseThrow().process(mounts.get(3));
+
+    frozen.stop();
+    try {
+      Files.writeString(in.get(1).resolve("f"), "later on");
+    } finally {
+      frozen.goOn();
+    }
+
+    assertThat(in.get(3).resolve("f")).hasContent("later on");
+  }
+}

@@ -1,0 +1,66 @@
+package io.troupe.node.it;
+
+import com.typesafe.config.ConfigFactory;
+import io.troupe.gateway.client.TroupeClient;
+import io.troupe.node.config.Configuration;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/** One volume with some mounts: the first by the cluster's own process, the others from outside. */
+final class SharedVolume implements AutoCloseable {
+  private final int port = FreePort.find();
+  private final Path dir;
+  private final List<Path> mounts = new ArrayList<>();
+  private final List<TroupeProcess> processes = new ArrayList<>();
+
+  /** Everything lies in that directory. */
+  SharedVolume(Path dir) throws IOException {
+    this.dir = dir;
+    String data = dir.resolve("data").toString();
+    start(List.of("up", "--port", Integer.toString(port), "--data", data, "--mount"));
+  }
+
+  private Path start(List<String> words) throws IOException {
+    Path mount = Files.createDirectory(dir.resolve("m" + mounts.size()));
+    mounts.add(mount);
+    processes.add(
+        TroupeProcess.start(
+            "Stop with", Stream.concat(words.stream(), Stream.of(mount.toString())).toList()));
+    return mount;
+  }
+
+  String address() {
+    return "127.0.0.1:" + port;
+  }
+
+  /** One more, by the words between {@code troupe mount} and the directory. */
+  Path mount(String... words) throws IOException {
+    return start(Stream.concat(Stream.of("mount", "--node", address()), Stream.of(words)).toList());
+  }
+
+  Path first() {
+    return mounts.getFirst();
+  }
+
+  /** The one that was started for a mount. */
+  TroupeProcess process(Path mount) {
+    return processes.get(mounts.indexOf(mount));
+  }
+
+  TroupeClient client() {
+    return TroupeClient.connect(
+        address(), Configuration.load(Optional.empty(), Map.of(), ConfigFactory.empty()));
+  }
+
+  @Override
+  public void close() {
+    mounts.reversed().forEach(TroupeProcess::detach);
+    processes.reversed().forEach(TroupeProcess::close);
+  }
+}

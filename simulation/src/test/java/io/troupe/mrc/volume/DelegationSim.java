@@ -1,0 +1,285 @@
+package io.troupe.mrc.volume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.FileType;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.delegation.Rule;
+import io.troupe.mrc.history.Call;
+import io.troupe.mrc.history.Linearizability;
+import io.troupe.mrc.history.Verdict;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.ToIntFunction;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Three mounts with two programs each change and look at the same names and the same file, while
+ * mounts are cut off and MRCs take over. What their gateways answer has to be linearizable; no
+ * kernel may show an owner from before a change that has returned; and nobody may miss a write that
+ * has, unless its mount was given up.
+ */
+final class DelegationSim {
+  private static final long ROOT = FileId.ROOT_INODE;
+  private static final List<Name> NAMES = List.of(Name.of("a"), Name.of("b"));
+  private static final int CALLS = 24;
+  private static final int DEVICE = FileType.CHARACTER_DEVICE.bits() | 0600;
+
+  private record Write(long holder, boolean wasAlone, long size, long ended) {}
+
+  private record Size(long size, long began) {}
+
+  private final SimEvents events;
+  private final DelegatingMrc mrc;
+  private final List<DelegatedMount> mounts = new ArrayList<>();
+  private final List<Call<SharedState.Op, Integer>> calls = new ArrayList<>();
+  private final List<Write> writes = new ArrayList<>();
+  private final List<Size> sizes = new ArrayList<>();
+
+  /** Of the calls; some seeds are about names, some about the file. */
+  private final int aboutNames;
+
+  private int values;
+  private int programs;
+
+  DelegationSim(long seed, Set<io.troupe.mrc.delegation.Rule> ofMrcs, Set<Rule> ofMounts) {
+    events = new SimEvents(seed);
+    mrc = new DelegatingMrc(events, ofMrcs);
+    aboutNames = events.random.nextInt(3) * 45;
+    for (int id = 1; id <= 3; id++) {
+      mounts.add(new DelegatedMount(id, events, mrc, ofMounts));
+    }
+  }
+
+  /** Returns how many calls needed no MRC. */
+  int run() {
+    for (DelegatedMount mount : mounts) {
+      programs += 2;
+      next(mount, CALLS);
+      next(mount, CALLS);
+    }
+    events.within(3_000, this::fault);
+    events.runUntil(() -> programs == 0, Duration.ofMinutes(10));
+    assertThat(verdict(calls)).as(this::firstWrong).isEqualTo(Verdict.LINEARIZABLE);
+    for (Write w : writes) {
+      if (!w.wasAlone() || !mrc.givenUp.contains(w.holder())) {
+        for (Size s : sizes) {
+          if (s.began() > w.ended() && s.size() < w.size()) {
+            throw new AssertionError(s + " is behind " + w);
+          }
+        }
+      }
+    }
+    return mounts.stream().mapToInt(m -> m.answeredHere).sum();
+  }
+
+  private static Verdict verdict(List<Call<SharedState.Op, Integer>> history) {
+    return Linearizability.checkEach(
+        op -> op.place() == SharedState.OWNER, new SharedState(), history, 1_000_000);
+  }
+
+  /** The calls up to the first answer that nothing explains. */
+  private String firstWrong() {
+    for (int i = 1; i <= calls.size(); i++) {
+      List<Call<SharedState.Op, Integer>> known = new ArrayList<>(calls.subList(0, i));
+      calls
+          .subList(i, calls.size())
+          .forEach(c -> known.add(Call.unanswered(c.client(), c.operation(), c.began())));
+      if (verdict(known) != Verdict.LINEARIZABLE) {
+        long end = calls.get(i - 1).ended();
+        return calls.stream()
+            .filter(c -> c.began() < end)
+            .map(Call::toString)
+            .collect(Collectors.joining("\n"));
+      }
+    }
+    return "";
+  }
+
+  private void fault() {
+    DelegatedMount mount = mounts.get(events.random.nextInt(mounts.size()));
+    long until = events.nanos() + events.random.nextLong(Duration.ofSeconds(6).toNanos());
+    switch (events.random.nextInt(3)) {
+      case 0 -> mount.cutUntil = until;
+      case 1 -> mount.stuckUntil = until;
+      default -> mrc.takeOver();
+    }
+    events.within(12_000, this::fault);
+  }
+
+  private void next(DelegatedMount mount, int left) {
+    if (left == 0) {
+      programs--;
+      return;
+    }
+    events.within(
+        events.oneIn(5) ? 1_500 : 10,
+        () -> {
+          var unused =
+              call(mount)
+                  .whenComplete(
+                      (done, failure) -> events.within(1, () -> ended(mount, left, failure)));
+        });
+  }
+
+  private void ended(DelegatedMount mount, int left, @Nullable Throwable failure) {
+    if (failure != null) {
+      throw new AssertionError(failure);
+    }
+    next(mount, left - 1);
+  }
+
+  private CompletionStage<?> call(DelegatedMount mount) {
+    int what = events.random.nextInt(12);
+    if (what == 0) {
+      return events.oneIn(2) ? mount.list() : manyNames(mount);
+    }
+    return events.random.nextInt(100) < aboutNames ? ofNames(mount, what) : ofFile(mount, what);
+  }
+
+  /** More than it has room for. */
+  private static CompletionStage<?> manyNames(DelegatedMount mount) {
+    return CompletableFuture.allOf(
+        IntStream.range(0, 14)
+            .mapToObj(i -> mount.lookup(Name.of("none" + i)).toCompletableFuture())
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  private CompletionStage<?> ofNames(DelegatedMount mount, int what) {
+    int place = events.random.nextInt(2);
+    Name name = NAMES.get(place);
+    int value = ++values;
+    return switch (what) {
+      case 1, 2 ->
+          changed(
+              mount,
+              SharedState.Kind.MAKE,
+              place,
+              value,
+              mount.<Attributes>change(
+                  r -> new VolumeCommand.MakeNode(ROOT, name, DEVICE, value, Caller.ROOT, r)));
+      case 3 ->
+          changed(
+              mount,
+              SharedState.Kind.REMOVE,
+              place,
+              0,
+              mount.<Done>change(r -> new VolumeCommand.Unlink(ROOT, name, r)));
+      case 4 ->
+          changed(
+              mount,
+              SharedState.Kind.RENAME,
+              place,
+              0,
+              mount.<Done>change(
+                  r ->
+                      new VolumeCommand.Rename(
+                          ROOT, name, ROOT, NAMES.get(1 - place), RenameMode.REPLACE, r)));
+      default ->
+          noted(
+              mount,
+              new SharedState.Op(SharedState.Kind.LOOK, place, 0),
+              mount.lookup(name),
+              r -> r instanceof Result.Ok<Attributes>(Attributes a) ? a.rdev() : 0);
+    };
+  }
+
+  private CompletionStage<?> ofFile(DelegatedMount mount, int what) {
+    int value = ++values;
+    long began = events.moment();
+    return switch (what) {
+      case 1, 2 ->
+          changed(
+                  mount,
+                  SharedState.Kind.SET,
+                  SharedState.OWNER,
+                  value,
+                  mount.<Attributes>change(
+                      r ->
+                          new VolumeCommand.SetAttributes(
+                              mrc.file, AttributeChange.NONE.withUid(value), r)))
+              .thenAccept(r -> r.map(a -> noKernelIsBehind(mount, value)));
+      case 3, 4, 5 ->
+          mount
+              .write(value)
+              .thenAccept(
+                  r ->
+                      r.map(
+                          alone ->
+                              writes.add(
+                                  new Write(mount.holder.id(), alone, value, events.moment()))));
+      default ->
+          noted(
+                  mount,
+                  new SharedState.Op(SharedState.Kind.LOOK, SharedState.OWNER, 0),
+                  mount.stat(),
+                  r -> r.orThrow().uid())
+              .thenAccept(r -> r.map(a -> sizes.add(new Size(a.sizeBytes(), began))));
+    };
+  }
+
+  /** An owner that a later one of the same batch has replaced was never there. */
+  private Done noKernelIsBehind(DelegatedMount author, int owner) {
+    int since = mrc.owners.indexOf(owner);
+    for (DelegatedMount other : mounts) {
+      OptionalInt shown = other.kernelOwner();
+      if (!other.equals(author)
+          && shown.isPresent()
+          && mrc.owners.lastIndexOf(shown.getAsInt()) < since) {
+        throw new AssertionError("a kernel shows owner " + shown + " behind " + owner);
+      }
+    }
+    return Done.DONE;
+  }
+
+  private <T> CompletionStage<Result<T>> changed(
+      DelegatedMount mount,
+      SharedState.Kind kind,
+      int place,
+      int value,
+      CompletionStage<Result<T>> call) {
+    // What was made, and removed before a later attempt, is answered with ENOENT.
+    return noted(
+        mount,
+        new SharedState.Op(kind, place, value),
+        call,
+        r ->
+            r instanceof Result.Failed<T> f
+                    && !(kind == SharedState.Kind.MAKE && f.errno() == Errno.ENOENT)
+                ? SharedState.REFUSED
+                : SharedState.DONE);
+  }
+
+  private <T> CompletionStage<Result<T>> noted(
+      DelegatedMount mount,
+      SharedState.Op op,
+      CompletionStage<Result<T>> call,
+      ToIntFunction<Result<T>> answer) {
+    long began = events.moment();
+    return call.thenApply(
+        result -> {
+          calls.add(
+              result instanceof Result.Failed<T> f && f.errno() == Errno.EIO
+                  ? Call.unanswered(mount.toString(), op, began)
+                  : Call.answered(
+                      mount.toString(), op, answer.applyAsInt(result), began, events.moment()));
+          return result;
+        });
+  }
+}

@@ -1,0 +1,51 @@
+package io.troupe.mrc.volume;
+
+import io.troupe.mrc.history.Model;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * What the mounts of a {@link DelegationSim} would see of one file system: two names, each with the
+ * number of a device or 0, and the owner of a file.
+ */
+final class SharedState implements Model<List<Integer>, SharedState.Op, Integer> {
+  static final int OWNER = 2;
+  static final int DONE = -1;
+  static final int REFUSED = -2;
+
+  enum Kind {
+    LOOK,
+    MAKE,
+    REMOVE,
+    /** To the other name. */
+    RENAME,
+    SET
+  }
+
+  record Op(Kind kind, int place, int value) {}
+
+  @Override
+  public List<Integer> initial() {
+    return List.of(0, 0, 0);
+  }
+
+  @Override
+  public Model.Step<List<Integer>, Integer> apply(List<Integer> state, Op op) {
+    int there = state.get(op.place());
+    List<Integer> next = new ArrayList<>(state);
+    next.set(op.place(), op.value());
+    boolean isPossible =
+        switch (op.kind()) {
+          case LOOK -> false;
+          case MAKE -> there == 0;
+          case REMOVE, RENAME -> there != 0;
+          case SET -> true;
+        };
+    if (op.kind() == Kind.RENAME) {
+      next.set(1 - op.place(), there);
+    }
+    return isPossible
+        ? new Model.Step<>(next, DONE)
+        : new Model.Step<>(state, op.kind() == Kind.LOOK ? there : REFUSED);
+  }
+}
