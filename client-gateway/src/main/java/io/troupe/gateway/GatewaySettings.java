@@ -19,6 +19,7 @@ import java.time.Duration;
  * @param unsyncedMemoryBytes for copies of what no sync has covered, to be written again where an
  *     OSD is lost; 0 to keep none, up to 64 GiB
  * @param clientHost the address by which nodes reach a client that is outside of the cluster
+ * @param isHard no timeout ends a call: it waits until it is answered
  */
 public record GatewaySettings(
     Duration requestTimeout,
@@ -30,7 +31,8 @@ public record GatewaySettings(
     Duration reportInterval,
     Duration staleness,
     long unsyncedMemoryBytes,
-    String clientHost) {
+    String clientHost,
+    boolean isHard) {
   private static final long MOST_MEMORY = 64L << 30;
 
   public GatewaySettings {
@@ -50,6 +52,32 @@ public record GatewaySettings(
     if (clientHost.isBlank()) {
       throw new IllegalArgumentException("troupe.gateway.client-host must not be empty");
     }
+  }
+
+  /** Of a client whose calls fail when their time is over. */
+  public GatewaySettings(
+      Duration requestTimeout,
+      Duration metadataAttempt,
+      Duration metadataTimeout,
+      Duration contentTimeout,
+      Duration diskTimeout,
+      Duration volumeTimeout,
+      Duration reportInterval,
+      Duration staleness,
+      long unsyncedMemoryBytes,
+      String clientHost) {
+    this(
+        requestTimeout,
+        metadataAttempt,
+        metadataTimeout,
+        contentTimeout,
+        diskTimeout,
+        volumeTimeout,
+        reportInterval,
+        staleness,
+        unsyncedMemoryBytes,
+        clientHost,
+        false);
   }
 
   private static void within(String key, Duration value, Duration least, Duration most) {
@@ -75,6 +103,7 @@ public record GatewaySettings(
         c.getDuration("report-interval"),
         c.getDuration("staleness"),
         c.getBytes("unsynced-memory"),
-        c.getString("client-host"));
+        c.getString("client-host"),
+        c.hasPath("hard") && c.getBoolean("hard"));
   }
 }

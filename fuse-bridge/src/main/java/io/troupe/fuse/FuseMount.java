@@ -4,6 +4,9 @@ import io.troupe.actors.carry.CarryingThread;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.fuse.estate.Estate;
+import io.troupe.fuse.estate.Inheritance;
+import io.troupe.fuse.estate.Keeper;
 import io.troupe.fuse.libc.Descriptors;
 import io.troupe.fuse.libc.Mounts;
 import io.troupe.fuse.mount.Connection;
@@ -12,6 +15,8 @@ import io.troupe.fuse.mount.MountPoint;
 import io.troupe.fuse.mount.Mounter;
 import io.troupe.fuse.ops.Caching;
 import io.troupe.fuse.ops.Operations;
+import io.troupe.fuse.protocol.InitFlags;
+import io.troupe.fuse.protocol.InitIn;
 import io.troupe.fuse.protocol.Validity;
 import io.troupe.fuse.transport.Channel;
 import io.troupe.fuse.transport.DeviceChannel;
@@ -23,6 +28,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -47,8 +53,9 @@ public final class FuseMount implements AutoCloseable {
   private final Connection connection;
   private final Operations operations;
   private final RequestPool pool;
-  private final List<Channel> channels;
+  private final List<DeviceChannel> channels;
   private final List<Reader> readers;
+  private final Optional<Keeper> keeper;
   private final AtomicInteger readersLeft;
   private final CompletableFuture<Void> unmounted = new CompletableFuture<>();
 
@@ -59,7 +66,9 @@ public final class FuseMount implements AutoCloseable {
       Connection connection,
       Operations operations,
       RequestPool pool,
-      List<Channel> channels) {
+      List<DeviceChannel> channels,
+      Optional<Keeper> keeper) {
+    this.keeper = keeper;
     this.directory = directory;
     this.settings = settings;
     this.mounter = mounter;
@@ -83,6 +92,52 @@ public final class FuseMount implements AutoCloseable {
   }
 
   /**
+   * The same of a mount that outlives this process.
+   *
+   * @param successor the command of the next one, which finds an {@link Inheritance}
+   */
+  public static FuseMount mount(
+      InodeFileSystem fs, Path directory, FuseSettings settings, List<String> successor)
+      throws IOException {
+    return mount(fs, directory, settings, Mounter.ofThisUser(), Optional.of(successor));
+  }
+
+  /**
+   * Goes on with the mount of a process that has died: programs notice a pause.
+   *
+   * @param left with channels
+   * @param successor the command of the next one
+   */
+  public static FuseMount takeOver(
+      InodeFileSystem fs, Inheritance left, FuseSettings settings, List<String> successor)
+      throws IOException, InterruptedException {
+    Estate.Mount was = left.estate().mount();
+    Operations operations =
+        new Operations(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
+    operations.takeOver(left.estate());
+    List<DeviceChannel> channels = left.channels().stream().map(DeviceChannel::of).toList();
+    operations.notifyBy(channels.getFirst());
+    if (!operations.resend()) {
+      throw new MountException(
+          "cannot take the mount on " + was.directory() + " over: it has ended; mount it anew");
+    }
+    RequestPool pool = new RequestPool(Math.max(settings.requests(), channels.size() + 1));
+    FuseMount mount =
+        new FuseMount(
+            was.directory(),
+            settings,
+            Mounter.ofThisUser(),
+            new Connection(was.device()),
+            operations,
+            pool,
+            channels,
+            Optional.of(Keeper.start(left, successor)));
+    mount.start();
+    LOG.info("taken over volume={} directory={}", settings.volume(), was.directory());
+    return mount;
+  }
+
+  /**
    * Looks whether the directory can be mounted on, as {@link #mount} does, before a file system is
    * there for it.
    *
@@ -94,11 +149,21 @@ public final class FuseMount implements AutoCloseable {
 
   static FuseMount mount(InodeFileSystem fs, Path directory, FuseSettings settings, Mounter mounter)
       throws IOException {
+    return mount(fs, directory, settings, mounter, Optional.empty());
+  }
+
+  private static FuseMount mount(
+      InodeFileSystem fs,
+      Path directory,
+      FuseSettings settings,
+      Mounter mounter,
+      Optional<List<String>> successor)
+      throws IOException {
     Path path = MountPoint.prepare(directory, mounter);
     Operations operations =
         new Operations(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
     DeviceChannel first = mounter.mount(path, settings.options());
-    List<Channel> channels = new ArrayList<>();
+    List<DeviceChannel> channels = new ArrayList<>();
     channels.add(first);
     RequestPool pool = new RequestPool(settings.requests());
     boolean serving = false;
@@ -109,8 +174,14 @@ public final class FuseMount implements AutoCloseable {
       }
       operations.notifyBy(first);
       Connection connection = Connection.of(path);
+      Optional<Keeper> keeper = Optional.empty();
+      if (successor.isPresent()) {
+        keeper =
+            Optional.of(
+                Keeper.start(bequeath(operations, path, connection, channels), successor.get()));
+      }
       FuseMount mount =
-          new FuseMount(path, settings, mounter, connection, operations, pool, channels);
+          new FuseMount(path, settings, mounter, connection, operations, pool, channels, keeper);
       mount.start();
       serving = true;
       if (settings.readAheadBytes() > 0) {
@@ -130,6 +201,21 @@ public final class FuseMount implements AutoCloseable {
         pool.close();
       }
     }
+  }
+
+  private static Inheritance bequeath(
+      Operations operations, Path path, Connection connection, List<DeviceChannel> channels)
+      throws IOException {
+    InitIn kernel = operations.offer();
+    boolean resends = (kernel.flags() & InitFlags.HAS_RESEND) != 0;
+    Inheritance inheritance =
+        Inheritance.begin(
+            new Estate.Mount(path, connection.minor(), kernel.minor(), kernel.flags()),
+            resends ? channels.stream().map(DeviceChannel::fd).toList() : List.of());
+    if (resends) {
+      operations.leaveIn(inheritance.estate());
+    }
+    return inheritance;
   }
 
   private static Caching caching(FuseSettings s) {
@@ -187,6 +273,7 @@ public final class FuseMount implements AutoCloseable {
 
   /** On the last reader: nothing comes in any more; what is under way goes on to its end. */
   private void end() {
+    keeper.ifPresent(Keeper::close);
     boolean quiet = false;
     try {
       quiet = pool.awaitAll(settings.unmountTimeout());
@@ -254,6 +341,7 @@ public final class FuseMount implements AutoCloseable {
    */
   @Override
   public void close() throws IOException {
+    keeper.ifPresent(Keeper::close);
     try {
       if (!unmountedInTime()) {
         LOG.warn(

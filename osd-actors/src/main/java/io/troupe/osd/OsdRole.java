@@ -3,6 +3,7 @@ package io.troupe.osd;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.StreamEndpoint;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.stream.ObjectRequest;
@@ -39,14 +40,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.apache.pekko.Done;
 import org.apache.pekko.actor.CoordinatedShutdown;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Behavior;
+import org.apache.pekko.actor.typed.BehaviorInterceptor;
 import org.apache.pekko.actor.typed.DispatcherSelector;
 import org.apache.pekko.actor.typed.SupervisorStrategy;
+import org.apache.pekko.actor.typed.TypedActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
 import org.jspecify.annotations.Nullable;
@@ -86,6 +90,7 @@ public final class OsdRole implements AutoCloseable {
   private volatile boolean drained;
 
   private volatile @Nullable Emptying emptying;
+  private volatile Optional<BiConsumer<FileId, ReplicaCommand.CopyRange>> copier = Optional.empty();
 
   private OsdRole(
       ActorSystem<?> system,
@@ -140,12 +145,40 @@ public final class OsdRole implements AutoCloseable {
         EntityTypes.REPLICA,
         context -> {
           EntityIds.ReplicaId id = EntityIds.replica(context.getEntityId());
-          return replica(
-              id, self -> context.getShard().tell(new ClusterSharding.Passivate<>(self)));
+          return Behaviors.intercept(
+              () -> new ToCopier(id.file()),
+              replica(id, self -> context.getShard().tell(new ClusterSharding.Passivate<>(self))));
         },
         new ReplicaEntity.Stop(),
         settings.maxActive(),
         DISPATCHER);
+  }
+
+  /** From now on that is given the ranges which clients want copied into a file; does not block. */
+  public void copiesBy(BiConsumer<FileId, ReplicaCommand.CopyRange> client) {
+    copier = Optional.of(client);
+  }
+
+  /** Stands in front of an entity: a copy is the work of a client, which writes to that. */
+  private final class ToCopier extends BehaviorInterceptor<ReplicaCommand, ReplicaCommand> {
+    private final FileId file;
+
+    ToCopier(FileId file) {
+      super(ReplicaCommand.class);
+      this.file = file;
+    }
+
+    @Override
+    public Behavior<ReplicaCommand> aroundReceive(
+        TypedActorContext<ReplicaCommand> context,
+        ReplicaCommand command,
+        ReceiveTarget<ReplicaCommand> entity) {
+      if (command instanceof ReplicaCommand.CopyRange c && copier.isPresent()) {
+        copier.get().accept(file, c);
+        return Behaviors.same();
+      }
+      return entity.apply(context, command);
+    }
   }
 
   private Behavior<ReplicaCommand> replica(

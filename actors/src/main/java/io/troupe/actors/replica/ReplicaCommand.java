@@ -6,6 +6,7 @@ import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.serialization.Added;
 import io.troupe.actors.stream.Tail;
+import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Gatherers;
@@ -26,6 +27,24 @@ public sealed interface ReplicaCommand {
    *     that it is on stable storage within {@code troupe.mrc.sync-interval}
    */
   record Sync(boolean soon, ActorRef<Result<Synced>> replyTo) implements ReplicaCommand {}
+
+  /**
+   * The OSD's node copies a range of a file of the same volume into this one, as a client would,
+   * and syncs it. It may copy less, and answers how much. A failure may have left a part of it.
+   *
+   * @param untilMicros by the cluster's clocks, after which it begins no write; one that is begun
+   *     has {@link #WRITE_LIMIT}
+   */
+  record CopyRange(
+      long fromInode,
+      long fromOffset,
+      long toOffset,
+      long length,
+      long untilMicros,
+      ActorRef<Result<Long>> replyTo)
+      implements ReplicaCommand {
+    public static final Duration WRITE_LIMIT = Duration.ofSeconds(5);
+  }
 
   /**
    * Cuts objects, or parts of them, behind the file's new end. Durable when answered. An epoch that

@@ -317,6 +317,8 @@ public final class ActorsRegistrations implements KryoRegistrations {
         Notices.class,
         Notice.Entry.class,
         Notice.Content.class,
-        Notice.Status.class);
+        Notice.Status.class,
+        VolumeCommand.EndSession.class,
+        ReplicaCommand.CopyRange.class);
   }
 }

@@ -228,6 +228,14 @@ public sealed interface VolumeCommand {
   }
 
   /**
+   * A session's process is dead, and another one has told what it has of it: nobody waits until
+   * that is noticed.
+   *
+   * @param session the name of its actor
+   */
+  record EndSession(String session, ActorRef<Result<Done>> replyTo) implements Asked {}
+
+  /**
    * From now on this session alone tells whose the locks of a file are, until it has given its last
    * open of the file back. ENOLCK where another one does, or where the file's entity counts its
    * opens; EAGAIN while others may still tell what they have since the Volume began.

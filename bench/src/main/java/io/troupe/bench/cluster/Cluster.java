@@ -146,7 +146,8 @@ public final class Cluster implements AutoCloseable {
   public Path mountFromOutside(String volume) throws IOException, InterruptedException {
     Path mount = nextMount();
     String name = "gateway" + mounts.size();
-    List<String> verb = List.of("mount", volume, mount.toString());
+    // Its death stands for that of its machine.
+    List<String> verb = List.of("mount", volume, mount.toString(), "-Dtroupe.fuse.take-over=false");
     return mounted(mount, client(name, host(name), layout == Layout.FOR_FAULTS, verb));
   }
 

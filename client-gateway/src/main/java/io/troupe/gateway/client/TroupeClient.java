@@ -1,6 +1,7 @@
 package io.troupe.gateway.client;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.DirectoryCommand;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.KeepersStatus;
@@ -103,10 +104,12 @@ public final class TroupeClient implements AutoCloseable {
     this.streams =
         ObjectStreamClient.startBesideServers(StreamSettings.of(config.getConfig("troupe.stream")));
     Timer timer = Timer.of(system);
-    Retry withMrcs = new Retry(timer, settings.metadataTimeout());
+    Retry withMrcs =
+        new Retry(timer, settings.metadataTimeout(), settings.metadataTimeout(), settings.isHard());
     this.mrc = new Mrc(cluster, withMrcs, durability);
     this.relaxedMrc = Mrc.relaxed(cluster, withMrcs, durability, settings.staleness());
-    this.retry = new Retry(timer, settings.contentTimeout(), settings.diskTimeout());
+    this.retry =
+        new Retry(timer, settings.contentTimeout(), settings.diskTimeout(), settings.isHard());
     this.io =
         new StripedIo(new BoundedIo(new StreamedIo(cluster, streams), retry, whereabouts(cluster)));
     this.unsynced =
@@ -145,8 +148,18 @@ public final class TroupeClient implements AutoCloseable {
 
   /** A client in the process of a node. Closing it leaves the node alone. */
   public static TroupeClient inProcess(ActorSystem<?> node, Entities entities) {
+    return inProcess(node, entities, ConfigFactory.empty());
+  }
+
+  /**
+   * The same with other settings.
+   *
+   * @param gateway keys of the section {@code troupe.gateway}
+   */
+  public static TroupeClient inProcess(ActorSystem<?> node, Entities entities, Config gateway) {
     GatewaySettings settings =
-        GatewaySettings.of(node.settings().config().getConfig("troupe.gateway"));
+        GatewaySettings.of(
+            gateway.withFallback(node.settings().config().getConfig("troupe.gateway")));
     return new TroupeClient(
         () -> node,
         Optional.empty(),

@@ -18,8 +18,10 @@ import io.troupe.gateway.fs.CheckedContent;
 import io.troupe.gateway.fs.OpenedFile;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.gateway.fs.VolumeStatistics;
+import io.troupe.gateway.watch.TreeWatch;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Flow;
@@ -71,6 +73,33 @@ public final class TroupeVolume implements AutoCloseable {
   /** All that was done so far is on stable storage when the stage completes. */
   public CompletionStage<Done> sync() {
     return named("sync", fs.sync());
+  }
+
+  /**
+   * Watches all below a directory, from when the stage completes. That lists it first, and keeps
+   * its names in memory: E2BIG beyond a million.
+   */
+  public CompletionStage<TroupeWatch> watch(String path) {
+    return watch(path, Optional.empty());
+  }
+
+  /**
+   * The same from where an earlier watch was.
+   *
+   * @param cursor EINVAL where it is none of this volume
+   */
+  public CompletionStage<TroupeWatch> watch(String path, String cursor) {
+    return watch(path, Optional.of(cursor));
+  }
+
+  private CompletionStage<TroupeWatch> watch(String path, Optional<String> cursor) {
+    return stat(path)
+        .thenCompose(
+            top ->
+                top.isDirectory()
+                    ? TroupeWatch.begin(() -> new TreeWatch(fs.feeds(), top.inode(), cursor))
+                    : CompletableFuture.failedFuture(
+                        new FsException(Errno.ENOTDIR, path + ": only directories are watched")));
   }
 
   /** A directory, and a name in it that may or may not be there. */

@@ -22,13 +22,19 @@ final class Appender {
   private record Append(
       Supplier<CompletionStage<Result<Long>>> begin, CompletableFuture<Result<Long>> done) {}
 
-  private final long writer = ThreadLocalRandom.current().nextLong();
+  private long writer = ThreadLocalRandom.current().nextLong();
   private final Queue<Append> waiting = new ArrayDeque<>(0);
   private int number;
   private boolean underWay;
   private boolean looping;
 
-  long writer() {
+  /** The append whose turn it is was begun by another process, under that name. */
+  synchronized void goOnAs(long earlier, int itsNumber) {
+    writer = earlier;
+    number = itsNumber;
+  }
+
+  synchronized long writer() {
     return writer;
   }
 

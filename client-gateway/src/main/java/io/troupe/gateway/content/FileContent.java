@@ -15,6 +15,7 @@ import io.troupe.gateway.io.ObjectRange;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.succession.Memo;
 import java.lang.foreign.MemorySegment;
 import java.time.Clock;
 import java.time.Duration;
@@ -250,11 +251,24 @@ public record FileContent(Mrc mrc, StripedIo io, Retry retry, Clock clock, Rewri
    * @return where it was written
    */
   public CompletionStage<Result<Long>> append(OpenInode open, MemorySegment source) {
-    return open.appender().inTurn(() -> appendNow(open, source));
+    return append(open, source, Memo.NONE);
   }
 
-  private CompletionStage<Result<Long>> appendNow(OpenInode open, MemorySegment source) {
-    Behind end = new Behind(open.content());
+  /** The same of a request that may come again: it gets the place that it had. */
+  public CompletionStage<Result<Long>> append(OpenInode open, MemorySegment source, Memo memo) {
+    return open.appender().inTurn(() -> appendNow(open, source, memo));
+  }
+
+  private CompletionStage<Result<Long>> appendNow(OpenInode open, MemorySegment source, Memo memo) {
+    Behind end = new Behind(open.content(), memo);
+    memo.before()
+        .ifPresent(
+            note -> {
+              open.appender().goOnAs(note.a(), (int) note.b());
+              end.end = note.c();
+              end.epoch = (int) note.d();
+              end.isKept = true;
+            });
     Write write = new Write(open, end, source, retry.begin());
     Runnable begin = () -> rewrites.begin(open, write.length(), () -> attempt(write));
     if (open.lastLook().isOld(now())) { // somebody may have written far behind
@@ -325,7 +339,10 @@ public record FileContent(Mrc mrc, StripedIo io, Retry retry, Clock clock, Rewri
 
     private volatile int epoch = -1;
 
-    Behind(KnownContent known) {
+    private final Memo memo;
+
+    Behind(KnownContent known, Memo memo) {
+      this.memo = memo;
       this.known = known;
     }
 
@@ -377,6 +394,8 @@ public record FileContent(Mrc mrc, StripedIo io, Retry retry, Clock clock, Rewri
   private void append(Write w, Behind place, KnownContent.Target t, long offset) {
     OpenInode open = w.open();
     StripedIo.Parts parts = rewrites.writes(open);
+    place.memo.note(
+        new Memo.Note(open.appender().writer(), open.appender().number(), offset, t.epoch()));
     io.append(
             open.file(),
             t.xlocs(),

@@ -2,6 +2,7 @@ package io.troupe.gateway.content;
 
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.FileDescription;
+import io.troupe.gateway.succession.Succession;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
@@ -92,6 +93,13 @@ public final class OpenInode {
   /** Nobody has it open any more, nor flushes it. */
   public void forget() {
     content.kept().close();
+  }
+
+  /** What the MRC may not know. */
+  public Optional<Succession.Written> unreported() {
+    return content
+        .unreported()
+        .map(r -> new Succession.Written(r.truncateEpoch(), r.sizeBytes(), r.mtime()));
   }
 
   /** How often OSDs have lost writes to it. */

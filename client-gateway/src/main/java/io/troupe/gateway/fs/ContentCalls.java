@@ -13,6 +13,7 @@ import io.troupe.gateway.content.KeptMemory;
 import io.troupe.gateway.content.OpenInode;
 import io.troupe.gateway.content.Punching;
 import io.troupe.gateway.opens.Handles;
+import io.troupe.gateway.succession.Memo;
 import java.lang.foreign.MemorySegment;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -92,7 +93,7 @@ record ContentCalls(
   }
 
   CompletionStage<Result<Long>> append(
-      long handle, MemorySegment source, boolean clearsPrivileges) {
+      long handle, MemorySegment source, boolean clearsPrivileges, Memo memo) {
     OpenInode open = files.ofHandle(handle);
     if (open == null) {
       return badHandle(handle);
@@ -104,7 +105,7 @@ record ContentCalls(
       return tooLarge(source);
     }
     syncInTime(open);
-    return withoutPrivileges(open, clearsPrivileges, () -> content.append(open, source));
+    return withoutPrivileges(open, clearsPrivileges, () -> content.append(open, source, memo));
   }
 
   /** The MRC is asked only where there are privileges; else each write would wait for its disk. */

@@ -12,9 +12,11 @@ import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.delegation.Delegations;
 import io.troupe.gateway.locks.ClientLocks;
+import io.troupe.gateway.succession.Succession;
 import java.lang.foreign.MemorySegment;
 import java.time.Clock;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -35,6 +37,11 @@ public interface InodeFileSystem {
   /** For who keeps what this answers. */
   default Delegations delegations() {
     return Delegations.NONE;
+  }
+
+  /** Empty where no other process can go on for this one. */
+  default Optional<Succession> succession() {
+    return Optional.empty();
   }
 
   CompletionStage<Result<Attributes>> lookup(long parent, Name name);
@@ -167,6 +174,17 @@ public interface InodeFileSystem {
    */
   CompletionStage<Result<Done>> punch(
       long handle, long offset, long length, boolean clearPrivileges);
+
+  /**
+   * Has the cluster copy a range, as copy_file_range(2): it is durable then. Perhaps less is copied
+   * than is asked for; nothing only at the end of the file.
+   *
+   * @return how many bytes; EOPNOTSUPP where the caller is to copy them itself
+   */
+  default CompletionStage<Result<Long>> copy(
+      long from, long fromOffset, long to, long toOffset, long length) {
+    return CompletableFuture.completedFuture(Result.failed(Errno.EOPNOTSUPP));
+  }
 
   /**
    * The next hole, or the next content, at or behind an offset, as lseek(2) has it. The end of the

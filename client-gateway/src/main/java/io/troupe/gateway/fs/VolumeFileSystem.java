@@ -40,6 +40,9 @@ import io.troupe.gateway.opens.Opener;
 import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.ports.MrcClock;
+import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.succession.Succession;
+import io.troupe.gateway.watch.Feeds;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
@@ -84,6 +87,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private final Flush flush;
   private final Holder holder;
   private final SharedContent shared;
+  private final RangeCopies copies;
   private volatile boolean takesDelegations;
 
   /**
@@ -167,6 +171,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     this.opener =
         new Opener(volume, cluster, mrc, this.clock, retry.timer(), content, flush, files, session);
     this.attributes = new AttributeCalls(volume, mrc, holder, files, content, flush);
+    this.copies = new RangeCopies(cluster, files, attributes, flush, retry.timer(), this.clock);
     this.shared = new SharedContent(holder, files, attributes, flush);
     this.calls =
         new ContentCalls(files, content, flush, space, memory, attributes::clearPrivileges);
@@ -193,6 +198,17 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public Delegations delegations() {
     return takesDelegations ? holder : Delegations.NONE;
+  }
+
+  @Override
+  public Optional<Succession> succession() {
+    return Optional.of(
+        new TakeOver(volume, cluster, mrc, holder, partitions, files, opener, flush, locks));
+  }
+
+  /** Who wants to know what is changed in the volume. */
+  public Feeds feeds() {
+    return new Feeds(volume, cluster, mrc);
   }
 
   public VolumeId volume() {
@@ -243,7 +259,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   /** The inode is that of a directory whose entries change, or what changes itself. */
   private <T> CompletionStage<Result<T>> once(
       long inode, Function<ActorRef<Result<T>>, VolumeCommand.Repeatable> command) {
-    return mrc.once(PartitionId.ofInode(volume, inode), command);
+    return mrc.once(PartitionId.ofInode(volume, inode), Memo.ofCall(), command);
   }
 
   // ---- reads of the namespace
@@ -366,9 +382,13 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
           Result.failed(Errno.EINVAL, "whiteouts need a cluster whose nodes all run this version"));
     }
     opener.tellCloses(parent); // it may replace one
+    Memo memo = Memo.ofCall();
     Supplier<CompletionStage<Result<Done>>> rename =
         () ->
-            once(parent, r -> new VolumeCommand.Rename(parent, name, newParent, newName, mode, r));
+            mrc.once(
+                PartitionId.ofInode(volume, parent),
+                memo,
+                r -> new VolumeCommand.Rename(parent, name, newParent, newName, mode, r));
     return mode.mayReplace() && calls.mayHaveUnsynced(mrc.syncsLater())
         ? replaced(parent, name, newParent, newName)
             .thenCompose(
@@ -468,7 +488,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             Result.failed(
                 Errno.EOPNOTSUPP,
                 "files without a name need a cluster whose nodes all run this version"))
-        : opened(opener.create(parent, name, mode, caller, exclusive, truncate));
+        : opened(opener.create(parent, name, mode, caller, exclusive, truncate, Memo.ofCall()));
   }
 
   @Override
@@ -538,8 +558,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Long>> append(
       long handle, MemorySegment source, boolean clearPrivileges) {
+    Memo memo = Memo.ofCall();
     return shared.telling(
-        handle, shared.looking(handle, () -> calls.append(handle, source, clearPrivileges)));
+        handle, shared.looking(handle, () -> calls.append(handle, source, clearPrivileges, memo)));
   }
 
   @Override
@@ -555,6 +576,12 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   public CompletionStage<Result<Done>> punch(
       long handle, long offset, long length, boolean clearPrivileges) {
     return shared.telling(handle, calls.punch(handle, offset, length, clearPrivileges));
+  }
+
+  @Override
+  public CompletionStage<Result<Long>> copy(
+      long from, long fromOffset, long to, long toOffset, long length) {
+    return copies.copy(from, fromOffset, to, toOffset, length);
   }
 
   @Override

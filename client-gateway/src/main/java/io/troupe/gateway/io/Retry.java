@@ -21,12 +21,18 @@ import java.util.function.UnaryOperator;
  * @param limit for somebody who is not there
  * @param longest in all, for somebody who is there and does not get on: behind a slow disk, say,
  *     where a program expects to wait and no error
+ * @param isHard it is never given up; the limit is that of each attempt
  */
-public record Retry(Timer timer, Duration limit, Duration longest) {
+public record Retry(Timer timer, Duration limit, Duration longest, boolean isHard) {
   /** About the time in which an OSD carries a few requests out. */
   private static final Duration FIRST = Duration.ofMillis(2);
 
   private static final Duration LONGEST = Duration.ofMillis(250);
+
+  /** One that is given up. */
+  public Retry(Timer timer, Duration limit, Duration longest) {
+    this(timer, limit, longest, false);
+  }
 
   /** Whoever is there counts as if he was not. */
   public Retry(Timer timer, Duration limit) {
@@ -51,6 +57,9 @@ public record Retry(Timer timer, Duration limit, Duration longest) {
 
     /** How long they may still go on; not negative. */
     Duration left() {
+      if (isHard) {
+        return limit;
+      }
       long now = timer.nanos();
       long left = Math.min(limit.toNanos() - (now - seen), longest.toNanos() - (now - begun));
       return Duration.ofNanos(Math.max(0, left));

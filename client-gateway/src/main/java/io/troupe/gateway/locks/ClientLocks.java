@@ -3,6 +3,7 @@ package io.troupe.gateway.locks;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.locks.FileLocks;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
 import io.troupe.actors.locks.LockTable;
@@ -212,6 +213,20 @@ public final class ClientLocks {
   }
 
   // ---- files that others lock, too
+
+  /** A process that this one follows had these: the MRC is told that they are this one's, too. */
+  public void inherit(long inode, List<Lock> locks) {
+    with(
+        () -> {
+          if (port.isOpen(inode)) {
+            FileLocks<Waiter> held = new FileLocks<>();
+            locks.forEach(held::put);
+            used = true;
+            shared.put(inode, new SharedFile<>(held));
+          }
+        });
+    pump(inode);
+  }
 
   /** From now on the MRC tells whose the locks of the file are. */
   private SharedFile<Waiter> share(long inode) {

@@ -11,6 +11,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -153,6 +154,18 @@ public final class Handles {
     long handle = nextHandle.getAndIncrement();
     byHandle.put(handle, new Handle(open));
     return OptionalLong.of(handle);
+  }
+
+  /** Numbers up to that one are left to {@link #renumber}. */
+  public void beginBehind(long handle) {
+    nextHandle.accumulateAndGet(handle + 1, Math::max);
+  }
+
+  /** A handle gets the number that it had in another process; returns its file. */
+  public OpenInode renumber(long handle, long before) {
+    Handle known = Objects.requireNonNull(byHandle.remove(handle));
+    byHandle.put(before, known);
+    return known.file;
   }
 
   /** The file of a handle that is no more; {@link #released} follows. */

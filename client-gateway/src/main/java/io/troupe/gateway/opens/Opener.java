@@ -23,6 +23,7 @@ import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.ports.MrcClock;
+import io.troupe.gateway.succession.Memo;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -111,7 +112,39 @@ public final class Opener {
 
   public CompletionStage<Result<Opened>> create(
       long parent, Name name, int mode, Caller caller, boolean exclusive, boolean truncate) {
-    return opening(since -> createAtMrc(parent, name, mode, caller, exclusive, truncate, since));
+    return create(parent, name, mode, caller, exclusive, truncate, Memo.NONE);
+  }
+
+  /** The same of a request that may come again. */
+  public CompletionStage<Result<Opened>> create(
+      long parent,
+      Name name,
+      int mode,
+      Caller caller,
+      boolean exclusive,
+      boolean truncate,
+      Memo memo) {
+    if (memo.before().isEmpty()) {
+      return opening(
+          since -> createAtMrc(parent, name, mode, caller, exclusive, truncate, memo, since));
+    }
+    // If the first time has counted an open, that went with its process.
+    CompletionStage<Result<CreatedFile>> made =
+        mrc.once(
+            partitionOf(parent),
+            memo,
+            r ->
+                new VolumeCommand.CreateFile(
+                    parent, name, mode, caller, exclusive, Optional.empty(), r));
+    return made.thenCompose(
+        result ->
+            switch (result) {
+              case Result.Ok<CreatedFile>(CreatedFile f) ->
+                  open(f.file().attributes().inode(), truncate);
+              case Result.Failed<CreatedFile> f when f.errno() == Errno.EXDEV ->
+                  openThere(parent, name, mode, caller, truncate);
+              case Result.Failed<CreatedFile> f -> failed(f);
+            });
   }
 
   public CompletionStage<Result<Opened>> open(long inode, boolean truncate) {
@@ -145,12 +178,14 @@ public final class Opener {
       Caller caller,
       boolean exclusive,
       boolean truncate,
+      Memo memo,
       long since) {
     Instant asked = clock.ownInstant();
     OpensAtMrc.Opening opening = opens.opening(partitionOf(parent), OptionalLong.empty());
     CompletionStage<Result<CreatedFile>> s =
         mrc.once(
             partitionOf(parent),
+            memo,
             r ->
                 new VolumeCommand.CreateFile(
                     parent, name, mode, caller, exclusive, Optional.of(opens.session()), r));

@@ -14,6 +14,7 @@ import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.delegation.Holder;
 import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.succession.Memo;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -224,11 +225,20 @@ public final class Mrc {
   /** For what is to be carried out once, however often it is asked for. */
   public <T> CompletionStage<Result<T>> once(
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand.Repeatable> command) {
+    return once(partition, Memo.NONE, command);
+  }
+
+  /** The same, also where another process asks for it again. */
+  public <T> CompletionStage<Result<T>> once(
+      PartitionId partition,
+      Memo memo,
+      Function<ActorRef<Result<T>>, VolumeCommand.Repeatable> command) {
     AtomicBoolean opens = new AtomicBoolean();
     Optional<HeldChange> held = holder.get().map(h -> new HeldChange(h, partition));
     CompletionStage<Result<T>> answer =
         named(
             partition,
+            memo,
             held,
             attempt ->
                 cluster.askVolume(
@@ -255,6 +265,7 @@ public final class Mrc {
     CompletionStage<Result<T>> answer =
         named(
             file.partition(),
+            Memo.NONE,
             held,
             attempt ->
                 cluster.askFile(
@@ -284,16 +295,25 @@ public final class Mrc {
    */
   private <T> CompletionStage<Result<T>> named(
       PartitionId partition,
+      Memo memo,
       Optional<HeldChange> held,
       Function<Attempt, CompletionStage<Result<T>>> ask) {
-    Optional<OperationId> taken = changes.take();
+    Optional<OperationId> before =
+        memo.before().map(n -> new OperationId(new UUID(n.a(), n.b()), (int) n.c(), n.d()));
+    Optional<OperationId> taken = before.or(changes::take);
     if (taken.isEmpty()) {
       return CompletableFuture.completedFuture(
           Result.failed(Errno.EIO, "this client has " + OperationId.PLACES + " changes under way"));
     }
     OperationId id = taken.get();
-    AtomicBoolean asked = new AtomicBoolean();
-    long until = retry.timer().nanos() + beginsWithin().toNanos();
+    memo.note(
+        new Memo.Note(
+            id.client().getMostSignificantBits(),
+            id.client().getLeastSignificantBits(),
+            id.place(),
+            id.number()));
+    AtomicBoolean asked = new AtomicBoolean(before.isPresent());
+    long begun = retry.timer().nanos();
     Function<ServingVolumes.Serving, CompletionStage<Result<T>>> attempt =
         s -> {
           Attempt next =
@@ -301,7 +321,8 @@ public final class Mrc {
                   id,
                   asked.getAndSet(true),
                   s.incarnation(),
-                  s.micros(until),
+                  s.micros(
+                      (retry.isHard() ? retry.timer().nanos() : begun) + beginsWithin().toNanos()),
                   Optional.of(durability.get()));
           held.ifPresent(h -> h.asks(next));
           return ask.apply(next);
@@ -323,7 +344,9 @@ public final class Mrc {
             })
         .whenComplete(
             (result, failure) -> {
-              changes.giveBack(id);
+              if (before.isEmpty()) {
+                memo.afterwards(() -> changes.giveBack(id));
+              }
               held.ifPresent(h -> h.ended(result));
             });
   }
@@ -357,7 +380,8 @@ public final class Mrc {
       Duration longest) {
     Duration limit = retry.limit();
     AtomicBoolean mrcIsThere = new AtomicBoolean();
-    return new Retry(retry.timer(), limit, longest.compareTo(limit) < 0 ? limit : longest)
+    return new Retry(
+            retry.timer(), limit, longest.compareTo(limit) < 0 ? limit : longest, retry.isHard())
         .whileUnanswered(
             () -> mrcIsThere.get() && isThere.getAsBoolean(),
             () ->

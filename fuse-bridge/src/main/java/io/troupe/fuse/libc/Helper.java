@@ -55,7 +55,7 @@ public final class Helper {
   private static final MethodHandle SOCKETPAIR =
       Symbols.withErrno(
           "socketpair", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS));
-  private static final MethodHandle PIPE2 =
+  static final MethodHandle PIPE2 =
       Symbols.withErrno("pipe2", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT));
   private static final MethodHandle SETSOCKOPT =
       Symbols.withErrno(
@@ -63,9 +63,9 @@ public final class Helper {
           FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT));
   private static final MethodHandle RECVMSG =
       Symbols.withErrno("recvmsg", FunctionDescriptor.of(JAVA_LONG, JAVA_INT, ADDRESS, JAVA_INT));
-  private static final MethodHandle WAITPID =
+  static final MethodHandle WAITPID =
       Symbols.withErrno("waitpid", FunctionDescriptor.of(JAVA_INT, JAVA_INT, ADDRESS, JAVA_INT));
-  private static final MethodHandle KILL =
+  static final MethodHandle KILL =
       Symbols.withErrno("kill", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
   private static final MethodHandle ACTIONS_INIT =
       Symbols.plain("posix_spawn_file_actions_init", INT_POINTER);
@@ -131,14 +131,35 @@ public final class Helper {
     }
   }
 
+  /** Says what becomes of descriptors in a new process. */
+  interface FileActions {
+    void addTo(MemorySegment actions) throws Throwable;
+  }
+
+  static void duplicate(MemorySegment actions, int fd, int as) throws Throwable {
+    checkCode("adddup2", (int) ACTIONS_DUP2.invokeExact(actions, fd, as));
+  }
+
   private static int spawn(
       Arena arena, List<String> command, List<String> environment, int socket, int errors)
+      throws Throwable {
+    return spawn(
+        arena,
+        command,
+        environment,
+        actions -> {
+          duplicate(actions, errors, STDERR);
+          duplicate(actions, socket, SOCKET);
+        });
+  }
+
+  static int spawn(
+      Arena arena, List<String> command, List<String> environment, FileActions descriptors)
       throws Throwable {
     MemorySegment actions = arena.allocate(FILE_ACTIONS_BYTES, 8);
     checkCode("posix_spawn_file_actions_init", (int) ACTIONS_INIT.invokeExact(actions));
     try {
-      checkCode("adddup2", (int) ACTIONS_DUP2.invokeExact(actions, errors, STDERR));
-      checkCode("adddup2", (int) ACTIONS_DUP2.invokeExact(actions, socket, SOCKET));
+      descriptors.addTo(actions);
       MemorySegment pid = arena.allocate(JAVA_INT);
       MemorySegment argv = strings(arena, command);
       MemorySegment envp = strings(arena, environment);
@@ -227,7 +248,7 @@ public final class Helper {
     return pointers;
   }
 
-  private static void check(String what, int result, CallState state) throws IOException {
+  static void check(String what, int result, CallState state) throws IOException {
     if (result < 0) {
       throw new IOException(what + ": errno " + state.errno());
     }

@@ -53,6 +53,7 @@ final class Fallocate implements Operation {
                         ? CompletableFuture.completedFuture(done)
                         : session.fs().punch(handle, offset, length, kills)),
         (request, done) -> {
+          session.bequest().written(handle);
           if (!keepsSize) {
             session.attributes().written(inode, offset + length);
           }

@@ -22,12 +22,14 @@ final class FileLocking {
   private static final int INTERRUPTS = 1 << 8;
 
   private final ClientLocks locks;
+  private final Bequest bequest;
   private final PageDrops pageDrops;
 
   /** Requests that were taken back, perhaps before they were read. Under the lock of this. */
   private final long[] interrupted = new long[INTERRUPTS];
 
-  FileLocking(ClientLocks locks, PageDrops pageDrops) {
+  FileLocking(ClientLocks locks, Bequest bequest, PageDrops pageDrops) {
+    this.bequest = bequest;
     this.locks = locks;
     this.pageDrops = pageDrops;
   }
@@ -36,9 +38,17 @@ final class FileLocking {
   void set(Request r, Lock lock, boolean waits) {
     long inode = r.nodeId();
     Later later = r.later();
+    bequest.locks(inode, lock);
     CompletableFuture<Result<Done>> locked =
         locks
             .lock(inode, lock, waits, later.unique())
+            .thenApply(
+                answer ->
+                    answer.map(
+                        anew -> {
+                          bequest.locked(inode, lock);
+                          return anew;
+                        }))
             .thenCompose(answer -> fresh(inode, answer))
             .toCompletableFuture();
     if (wasInterrupted(later.unique())) {
@@ -66,7 +76,7 @@ final class FileLocking {
     if (answer instanceof Result.Failed<Done> f) {
       later.fail(f.errno());
     } else if (!later.done()) { // killed before the lock was free
-      var unused = locks.unlock(inode, lock.owner(), lock.start(), lock.end());
+      var unused = bequest.unlock(inode, lock.owner(), lock.start(), lock.end());
     }
   }
 

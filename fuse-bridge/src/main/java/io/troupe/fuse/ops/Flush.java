@@ -29,8 +29,7 @@ final class Flush implements Operation {
             .thenCompose(
                 result ->
                     session
-                        .fs()
-                        .locks()
+                        .bequest()
                         .unlock(inode, owner, 0, Long.MAX_VALUE)
                         .thenApply(x -> result)),
         Replies.DONE);

@@ -26,6 +26,13 @@ final class GetXattr implements Operation {
       r.answer(
           session.fs().describe(r.nodeId()),
           (request, text) -> Replies.xattr(request, text.getBytes(StandardCharsets.UTF_8), room));
+    } else if (name.equals(XattrNames.SERVER)) {
+      session
+          .bequest()
+          .server()
+          .ifPresentOrElse(
+              text -> Replies.xattr(r, text.getBytes(StandardCharsets.UTF_8), room),
+              () -> r.fail(Errno.ENODATA));
     } else if (name.equals(NewFiles.CAPABILITIES)
         && !session.kernel().isCoherent()
         && session.newFiles().hasNoCapabilities(r.nodeId())) {

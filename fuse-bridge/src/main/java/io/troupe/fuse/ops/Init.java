@@ -79,6 +79,18 @@ final class Init implements Operation {
     r.reply(InitOut.BYTES);
   }
 
+  /** What the kernel has offered; only after INIT. */
+  InitIn offer() {
+    return offer.orElseThrow();
+  }
+
+  /** It was answered by the process before, which wanted the same. */
+  void wasDone(int minor, long flags) {
+    offer = Optional.of(new InitIn(MAJOR, minor, 0, flags));
+    agreed = wanted & flags;
+    done = true;
+  }
+
   /** True once the kernel may send other requests. */
   boolean isDone() {
     return done;

@@ -63,7 +63,7 @@ final class Open implements Operation {
     if (hasOld) {
       r.invalidateAttributes(r.nodeId());
     }
-    OpenOut.write(r.memory(), Request.REPLY_BODY, file.handle(), opening.enter(file, flags));
+    OpenOut.write(r.memory(), Request.REPLY_BODY, file.handle(), opening.enter(r, file, flags));
     if (!r.reply(OpenOut.BYTES)) {
       opening.takeBack(file);
     }

@@ -1,6 +1,5 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -74,7 +73,14 @@ final class Opening {
   /**
    * Enters the handle, before the kernel gets to know it; the flags that the kernel gets with it.
    */
-  int enter(OpenedFile opened, int openFlags) {
+  int enter(Request r, OpenedFile opened, int openFlags) {
+    session
+        .bequest()
+        .opened(
+            opened.handle(),
+            opened.attributes().inode(),
+            OpenIn.isReadWrite(openFlags),
+            r.number());
     session
         .openFiles()
         .opened(opened.handle(), opened.attributes().inode(), OpenIn.isReadWrite(openFlags));
@@ -96,7 +102,7 @@ final class Opening {
   void reply(Request r, Name name, OpenedFile file, int flags) {
     Replies.entry(session, r, Request.REPLY_BODY, name, file.attributes());
     OpenOut.write(
-        r.memory(), Request.REPLY_BODY + EntryOut.BYTES, file.handle(), enter(file, flags));
+        r.memory(), Request.REPLY_BODY + EntryOut.BYTES, file.handle(), enter(r, file, flags));
     if (!r.reply(EntryOut.BYTES + OpenOut.BYTES)) {
       takeBack(file);
     }
@@ -104,7 +110,6 @@ final class Opening {
 
   /** The opener was killed before it got the handle. */
   void takeBack(OpenedFile opened) {
-    session.released(opened.attributes().inode(), opened.handle());
-    CompletionStage<Result<Done>> unused = session.fs().release(opened.handle());
+    var unused = session.release(opened.attributes().inode(), opened.handle());
   }
 }

@@ -3,6 +3,9 @@ package io.troupe.fuse.ops;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.fuse.estate.Estate;
+import io.troupe.fuse.estate.NotedHandles;
+import io.troupe.fuse.protocol.InitIn;
 import io.troupe.fuse.protocol.Opcode;
 import io.troupe.fuse.transport.Channel;
 import io.troupe.fuse.transport.Handler;
@@ -19,12 +22,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * All operations of one mount, by number. What is not in the table is answered with ENOSYS, which
- * the kernel takes as "never ask again" and helps itself where it can: copy_file_range.
+ * the kernel takes as "never ask again".
  */
 public final class Operations implements Handler {
   private final Session session;
   private final IntConsumer staleTold;
   private final Init init;
+  private final KilledCallers killed = new KilledCallers();
   private final @Nullable Operation[] table = new @Nullable Operation[Opcode.LIMIT];
 
   /** Serves a file system in which reading sets access times. */
@@ -80,6 +84,7 @@ public final class Operations implements Handler {
     table[Opcode.SETLK] = new SetLock(session, false);
     table[Opcode.SETLKW] = new SetLock(session, true);
     table[Opcode.FALLOCATE] = new Fallocate(session);
+    table[Opcode.COPY_FILE_RANGE] = new CopyFileRange(session);
     table[Opcode.LSEEK] = new Seek(session);
     table[Opcode.GETXATTR] = new GetXattr(session);
     table[Opcode.LISTXATTR] = new ListXattr(session);
@@ -95,7 +100,12 @@ public final class Operations implements Handler {
       r.fail(Errno.ENOSYS);
     } else {
       r.onStale(staleTold);
-      operation.handle(r);
+      session
+          .bequest()
+          .openedInVain(r)
+          .ifPresent(file -> session.release(file.inode(), file.handle()));
+      killed.watch(r);
+      session.bequest().handle(r, operation);
     }
   }
 
@@ -103,6 +113,32 @@ public final class Operations implements Handler {
   public void notifyBy(Channel channel) {
     session.notifier().begin(channel);
     session.fs().delegations().takeFor(session.kernel());
+  }
+
+  /** What the kernel has offered in INIT. */
+  public InitIn offer() {
+    return init.offer();
+  }
+
+  /** From now on all is noted there that the next process has to know. */
+  public void leaveIn(Estate estate) {
+    session.bequest().begin(estate);
+  }
+
+  /** The same, going on with what another process has left there; before all else. */
+  public void takeOver(Estate estate) throws InterruptedException {
+    init.wasDone(estate.mount().minor(), estate.mount().flags());
+    for (NotedHandles.Handle h : session.bequest().takeOver(estate)) {
+      session.openFiles().opened(h.file().handle(), h.file().inode(), h.readWrite());
+      session.kernel().pages().opened(h.file().inode(), true);
+    }
+  }
+
+  /**
+   * Has the kernel send again what that process has read and not answered; false where it does not.
+   */
+  public boolean resend() {
+    return session.notifier().resend();
   }
 
   /** True once INIT has been answered. */

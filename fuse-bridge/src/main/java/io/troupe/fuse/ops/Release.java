@@ -14,9 +14,7 @@ final class Release implements Operation {
   @Override
   public void handle(Request r) {
     long handle = HandleIn.handle(r.memory(), r.body());
-    session.released(r.nodeId(), handle);
     session.pages().released(r.nodeId(), handle);
-    var unused = session.fs().locks().closed(r.nodeId(), handle);
-    r.answer(session.fs().release(handle), Replies.DONE);
+    r.answer(session.release(r.nodeId(), handle), Replies.DONE);
   }
 }

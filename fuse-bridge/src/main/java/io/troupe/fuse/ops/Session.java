@@ -1,5 +1,7 @@
 package io.troupe.fuse.ops;
 
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.fuse.cache.KernelCache;
 import io.troupe.fuse.transport.Notifier;
@@ -7,6 +9,7 @@ import io.troupe.fuse.transport.PageDrops;
 import io.troupe.gateway.fs.InodeFileSystem;
 import java.time.InstantSource;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
@@ -31,12 +34,14 @@ final class Session {
   private final KernelCache kernel;
   private final FileLocking locking;
   private final Init init;
+  private final Bequest bequest;
   private final NewFiles newFiles;
   private final PlainInodes plainInodes;
 
   Session(InodeFileSystem fs, Caching caching, InstantSource clock, boolean setsAccessTimes) {
     this.fs = fs;
     this.caching = caching;
+    this.bequest = new Bequest(fs);
     this.init = new Init(caching);
     this.clock = clock;
     this.kernel =
@@ -46,13 +51,17 @@ final class Session {
     this.spaceTaken = new SpaceTaken(fs, clock);
     this.heldOpens = new HeldOpens(fs, soon);
     this.accessTimes = new AccessTimes(fs, clock, soon, setsAccessTimes);
-    this.locking = new FileLocking(fs.locks(), pageDrops);
+    this.locking = new FileLocking(fs.locks(), bequest, pageDrops);
     this.newFiles = new NewFiles(clock, caching.attributes());
     this.plainInodes = new PlainInodes(clock);
   }
 
   InodeFileSystem fs() {
     return fs;
+  }
+
+  Bequest bequest() {
+    return bequest;
   }
 
   Init init() {
@@ -118,10 +127,11 @@ final class Session {
   }
 
   /** The kernel has a handle no more, or has never got it. */
-  void released(long inode, long handle) {
+  CompletionStage<Result<Done>> release(long inode, long handle) {
     if (openFiles.released(handle)) {
       kernel.pages().released(inode);
     }
+    return bequest.release(inode, handle);
   }
 
   PageDrops pageDrops() {

@@ -45,7 +45,7 @@ final class SetLock implements Operation {
     Lock lock = lock(m, r.body());
     if (LockIn.type(m, r.body()) == LockIn.UNLOCK) {
       r.answer(
-          session.fs().locks().unlock(r.nodeId(), lock.owner(), lock.start(), lock.end()),
+          session.bequest().unlock(r.nodeId(), lock.owner(), lock.start(), lock.end()),
           Replies.DONE);
     } else {
       session.locking().set(r, lock, waits);

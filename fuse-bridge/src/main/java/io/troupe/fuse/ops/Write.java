@@ -45,7 +45,7 @@ final class Write implements Operation {
                   () ->
                       withoutSetGid(
                           inode, takesSetGid, () -> session.fs().append(handle, source, kills))),
-          (request, at) -> replyAppended(request, offset, at, size, kills, takesSetGid));
+          (request, at) -> replyAppended(request, handle, offset, at, size, kills, takesSetGid));
     } else {
       r.answer(
           session
@@ -58,7 +58,7 @@ final class Write implements Operation {
                           inode,
                           takesSetGid,
                           () -> session.fs().write(handle, offset, source, kills))),
-          (request, written) -> reply(request, offset, written, kills, takesSetGid));
+          (request, written) -> reply(request, handle, offset, written, kills, takesSetGid));
     }
   }
 
@@ -88,15 +88,17 @@ final class Write implements Operation {
    * knows.
    */
   private void replyAppended(
-      Request r, long offset, long at, int size, boolean kills, boolean takesSetGid) {
+      Request r, long handle, long offset, long at, int size, boolean kills, boolean takesSetGid) {
     if (at != offset) {
       session.pageDrops().drop(r.nodeId(), Math.min(at, offset));
     }
-    reply(r, at, size, kills, takesSetGid);
+    reply(r, handle, at, size, kills, takesSetGid);
   }
 
-  private void reply(Request r, long offset, int written, boolean kills, boolean takesSetGid) {
+  private void reply(
+      Request r, long handle, long offset, int written, boolean kills, boolean takesSetGid) {
     long inode = r.nodeId();
+    session.bequest().written(handle);
     session.attributes().written(inode, offset + written);
     if (kills && session.attributes().withoutPrivileges(inode, takesSetGid)) {
       r.invalidateAttributes(inode);

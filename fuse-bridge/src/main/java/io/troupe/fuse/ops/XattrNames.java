@@ -3,6 +3,7 @@ package io.troupe.fuse.ops;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.fs.Name;
+import io.troupe.fuse.estate.Server;
 import io.troupe.fuse.transport.Request;
 import java.util.List;
 
@@ -15,6 +16,9 @@ import java.util.List;
 final class XattrNames {
   /** What {@code troupe info} prints. */
   static final Name INFO = Name.of("user.troupe.info");
+
+  /** See {@link Server}. */
+  static final Name SERVER = Name.of("user." + Server.ATTRIBUTE);
 
   private static final String TRUSTED = "trusted.";
   private static final List<String> NAMESPACES = List.of("user.", TRUSTED, "security.");
@@ -57,7 +61,7 @@ final class XattrNames {
    */
   static Name readForChange(Request r, int offset) {
     Name name = read(r, offset);
-    if (name.equals(INFO)) {
+    if (name.equals(INFO) || name.equals(SERVER)) {
       throw new FsException(Errno.EPERM, "");
     }
     return name;

@@ -28,5 +28,8 @@ public final class InitFlags {
   public static final long SETXATTR_EXT = 1L << 29;
   public static final long INIT_EXT = 1L << 30;
 
+  /** Only offered: it sends requests again that were not answered. From Linux 6.9. */
+  public static final long HAS_RESEND = 1L << 39;
+
   private InitFlags() {}
 }

@@ -62,6 +62,8 @@ public final class Request {
   private static final int ENODEV = 19;
   private static final int ENOTCONN = 107;
 
+  private static final Runnable NOTHING = () -> {};
+
   private static final int WITH_READER = 0;
   private static final int READER_LEFT = 1;
   private static final int ANSWERED = 2;
@@ -79,6 +81,7 @@ public final class Request {
   private long unique;
   private long nodeId;
   private IntConsumer staleTold = thread -> {};
+  private Runnable whenReplied = NOTHING;
   private boolean replied;
   private boolean handedOver;
 
@@ -96,6 +99,16 @@ public final class Request {
 
   public long nodeId() {
     return nodeId;
+  }
+
+  /** Names it, also when the kernel sends it once more. */
+  public long number() {
+    return unique & Long.MAX_VALUE;
+  }
+
+  /** Whether another process has read it before. */
+  public boolean isResent() {
+    return unique < 0;
   }
 
   public int uid() {
@@ -140,6 +153,11 @@ public final class Request {
   /** Who learns of each thread that is told ESTALE, before it is. */
   public void onStale(IntConsumer thread) {
     staleTold = thread;
+  }
+
+  /** That is run once, when the kernel has got the reply. */
+  public void onReplied(Runnable action) {
+    whenReplied = action;
   }
 
   /** Success without a body. */
@@ -264,6 +282,7 @@ public final class Request {
     if (r < 0 && r != -ENOENT && r != -ENODEV && r != -ENOTCONN) {
       LOG.error("reply refused: opcode={} inode={} bytes={} errno={}", opcode, nodeId, bytes, -r);
     }
+    whenReplied.run();
     return r == 0;
   }
 
@@ -284,6 +303,7 @@ public final class Request {
     opcode = RequestHeader.opcode(memory, START);
     unique = RequestHeader.unique(memory, START);
     nodeId = RequestHeader.nodeId(memory, START);
+    whenReplied = NOTHING;
     replied = false;
     handedOver = false;
     phase.setPlain(WITH_READER);

@@ -83,6 +83,11 @@ final class OpenCounts {
     return table == null || (session.isPresent() && table.isOnlyOf(session.get()));
   }
 
+  /** The one of that name, if it has anything open. */
+  Optional<ActorRef<SessionEvent>> session(String name) {
+    return clients.keySet().stream().filter(s -> s.path().name().equals(name)).findAny();
+  }
+
   private Client of(ActorRef<SessionEvent> session) {
     Client known = clients.get(session);
     return known == null ? idle.computeIfAbsent(session, s -> new Client(++names)) : known;

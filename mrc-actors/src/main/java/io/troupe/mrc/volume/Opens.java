@@ -188,6 +188,11 @@ final class Opens implements Batches.Openers {
     }
   }
 
+  Result<Done> end(String session) {
+    openCounts.session(session).ifPresent(this::forget);
+    return Result.ok(Done.DONE);
+  }
+
   void forget(ActorRef<SessionEvent> session) {
     locks.forget(session);
     openCounts.forget(session).forEach(this::closed);

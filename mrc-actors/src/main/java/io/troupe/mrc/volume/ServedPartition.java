@@ -225,6 +225,7 @@ final class ServedPartition {
 
       case VolumeCommand.OpenFile c -> open(c, Optional.empty(), command);
       case VolumeCommand.CloseFiles c -> c.replyTo().tell(opens.close(c));
+      case VolumeCommand.EndSession c -> c.replyTo().tell(opens.end(c.session()));
       case VolumeCommand.ClaimLocks c -> opens.locks().claim(c, c.replyTo()::tell);
       case VolumeCommand.TellLocks c -> opens.tellLocks(c);
       case VolumeCommand.FindLock c -> opens.locks().find(c);

@@ -2,32 +2,46 @@ package io.troupe.node.cli;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.FsException;
 import io.troupe.fuse.FuseMount;
 import io.troupe.fuse.FuseSettings;
+import io.troupe.fuse.estate.Inheritance;
+import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.node.config.Part;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
 
 /**
  * {@code troupe mount VOLUME DIR}: a mount of its own, outside of the cluster, in the foreground.
  */
 @Command(
     name = "mount",
-    description = "Mount a volume and serve it in this process until it is unmounted.",
+    description =
+        "Mount a volume and serve it until it is unmounted. If this process dies, another one goes on with the mount.",
     mixinStandardHelpOptions = true)
 final class MountCommand implements Callable<Integer> {
   private static final long STOP_SECONDS = 40;
 
   @ParentCommand private @Nullable TroupeCommand parent;
+  @Spec private @Nullable CommandSpec spec;
+
   @Mixin private final ConsistencyOption consistency = new ConsistencyOption();
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
@@ -41,15 +55,29 @@ final class MountCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     Config config = TroupeCommand.of(parent).load(ConfigFactory.empty());
     Part.MOUNT.check(config);
-    FuseMount.check(directory);
+    Optional<Inheritance> left = Inheritance.ofThisProcess();
+    if (left.isPresent() && !left.get().isMounted()) {
+      return 0;
+    }
+    Optional<Inheritance> kept = left.filter(l -> !l.channels().isEmpty());
+    if (kept.isEmpty()) {
+      left.ifPresent(
+          l ->
+              System.err.printf(
+                  "troupe: the process of the mount on %s has died; Linux before 6.9 cannot hand a mount over, so it is mounted anew, and what was open there has to be opened again%n",
+                  directory));
+      FuseMount.check(directory);
+    }
     CountDownLatch end = new CountDownLatch(1);
     CountDownLatch closed = new CountDownLatch(1);
-    try (Outside troupe = Outside.connect(cluster, config)) {
+    try (Outside troupe = connect(config, left.isPresent())) {
       VolumeFileSystem fs =
           troupe.await(troupe.client().openFileSystem(volume, consistency.value()));
       FuseSettings settings = FuseSettings.parse(config.getConfig("troupe.fuse"), volume);
-      MountOption.tellWhatIsHidden(directory);
-      try (FuseMount mount = FuseMount.mount(fs, directory, settings)) {
+      try (FuseMount mount =
+          kept.isPresent()
+              ? FuseMount.takeOver(fs, kept.get(), settings, successor())
+              : mount(fs, settings, config)) {
         var unused = mount.onUnmounted().thenRun(end::countDown);
         Runtime.getRuntime()
             .addShutdownHook(Thread.ofPlatform().unstarted(() -> stop(end, closed)));
@@ -62,6 +90,43 @@ final class MountCommand implements Callable<Integer> {
       closed.countDown();
     }
     return 0;
+  }
+
+  private FuseMount mount(VolumeFileSystem fs, FuseSettings settings, Config config)
+      throws IOException {
+    MountOption.tellWhatIsHidden(directory);
+    return config.getBoolean("troupe.fuse.take-over")
+        ? FuseMount.mount(fs, directory, settings, successor())
+        : FuseMount.mount(fs, directory, settings);
+  }
+
+  /** For a mount that is in use it waits as long as calls wait for an MRC. */
+  private Outside connect(Config config, boolean isInUse) {
+    GatewaySettings settings = GatewaySettings.of(config.getConfig("troupe.gateway"));
+    long end = System.nanoTime() + settings.metadataTimeout().toNanos();
+    while (true) {
+      try {
+        return Outside.connect(cluster, config);
+      } catch (FsException e) {
+        if (!isInUse
+            || e.errno() != Errno.EIO
+            || (!settings.isHard() && System.nanoTime() - end > 0)) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  /** The same words, to the version that is installed then. */
+  private List<String> successor() throws IOException {
+    String launcher = System.getenv("TROUPE_LAUNCHER");
+    if (launcher == null) {
+      return List.of(
+          Files.readString(Path.of("/proc/self/cmdline")).replaceFirst("\0$", "").split("\0", -1));
+    }
+    List<String> words =
+        Objects.requireNonNull(spec).root().commandLine().getParseResult().originalArgs();
+    return Stream.concat(Stream.of(launcher), words.stream()).toList();
   }
 
   private static void stop(CountDownLatch end, CountDownLatch closed) {

@@ -78,15 +78,13 @@ final class ReplicasSetCommand implements Callable<Integer> {
     if (!Files.isDirectory(real) && !Files.isRegularFile(real)) {
       throw new CommandFailure(path + " is neither a regular file nor a directory");
     }
-    MountTable.Mount mount =
-        MountTable.read()
-            .holding(real)
-            .orElseThrow(() -> new CommandFailure(path + " is in no mounted Troupe volume"));
+    MountedPath mounted = MountedPath.of(path);
+    MountTable.Mount mount = mounted.mount();
     try (Outside troupe =
             Outside.connect(cluster, ReplicasCommand.of(parent).load(ConfigFactory.empty()));
         TroupeVolume volume = troupe.await(troupe.client().openVolume(mount.volume()));
         VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(mount.volume()))) {
-      Attributes top = same(troupe, volume, mount, real);
+      Attributes top = mounted.in(troupe, volume);
       requireProtocol(
           troupe.await(troupe.client().status()),
           top.isDirectory() ? Protocol.DIRECTORY_REPLICAS : Protocol.MOVES);
@@ -106,19 +104,6 @@ final class ReplicasSetCommand implements Callable<Integer> {
     }
     tell();
     return failed.get() == 0 ? 0 : 1;
-  }
-
-  /** A mount may show a part of a volume, or that of another cluster. */
-  private static Attributes same(
-      Outside troupe, TroupeVolume volume, MountTable.Mount mount, Path real)
-      throws IOException, InterruptedException {
-    Object inode = Files.getAttribute(real, "unix:ino");
-    Attributes known = troupe.await(volume.stat("/" + mount.directory().relativize(real)));
-    if (!inode.equals(known.inode())) {
-      throw new CommandFailure(
-          real + " is not what the cluster knows by that path; --node names the right one");
-    }
-    return known;
   }
 
   /** Said once, and of whom: a mount that has ended is registered still, and easily overlooked. */

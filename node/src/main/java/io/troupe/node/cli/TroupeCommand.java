@@ -33,6 +33,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
       RemoveVolumeCommand.class,
       MountCommand.class,
       UnmountCommand.class,
+      RemountCommand.class,
+      WatchCommand.class,
       InfoCommand.class,
       CheckCommand.class,
       PartitionCommand.class,

@@ -94,6 +94,7 @@ public final class NodeRuntime implements AutoCloseable {
   private final Optional<OsdRole> osd;
   private final Optional<RequestServer> requests;
   private final Optional<TroupeClient> client;
+  private final RangeCopier copier;
   private final Deque<FuseMount> mounts = new ArrayDeque<>();
   private final CompletableFuture<Optional<String>> ended;
   private Optional<Metrics> metrics = Optional.empty();
@@ -107,6 +108,7 @@ public final class NodeRuntime implements AutoCloseable {
       Optional<OsdRole> osd,
       Optional<RequestServer> requests,
       Optional<TroupeClient> client,
+      RangeCopier copier,
       CompletableFuture<Optional<String>> ended) {
     this.ended = ended;
     this.entities = entities;
@@ -117,6 +119,7 @@ public final class NodeRuntime implements AutoCloseable {
     this.osd = osd;
     this.requests = requests;
     this.client = client;
+    this.copier = copier;
     system.getWhenTerminated().thenRun(() -> ended.complete(Optional.of(Startup.TAKEN_OUT)));
   }
 
@@ -247,6 +250,8 @@ public final class NodeRuntime implements AutoCloseable {
                     all,
                     StreamSettings.of(config.getConfig("troupe.stream")),
                     config.getString("troupe.node.host"))));
+    RangeCopier copier = new RangeCopier(system, all);
+    osd.ifPresent(o -> o.copiesBy(copier::copy));
     Optional<TroupeClient> client = Optional.empty();
     // It costs nothing, so that the command line can talk to whichever node it knows.
     ActorRef<RelayCommand> gateway =
@@ -273,7 +278,7 @@ public final class NodeRuntime implements AutoCloseable {
         data.node(),
         options.roles(),
         ClusterNode.addressOf(system));
-    return new NodeRuntime(data, options, system, all, groups, osd, requests, client, ended)
+    return new NodeRuntime(data, options, system, all, groups, osd, requests, client, copier, ended)
         .withMetrics(config);
   }
 
@@ -515,6 +520,7 @@ public final class NodeRuntime implements AutoCloseable {
       }
     }
     client.ifPresent(TroupeClient::close);
+    copier.close();
     osd.ifPresent(OsdRole::stopServing);
     requests.ifPresent(RequestServer::close); // clients ask the others from now on
     try {

@@ -226,8 +226,14 @@ final class TroupeProcess implements AutoCloseable {
 
   /** {@code kill -9}. */
   void kill() {
-    process.destroyForcibly();
+    killWithKeeper();
     await(STOP_SECONDS);
+  }
+
+  /** As with their machine: nobody takes a mount over. */
+  private void killWithKeeper() {
+    process.descendants().forEach(ProcessHandle::destroyForcibly);
+    process.destroyForcibly();
   }
 
   /** SIGTERM; returns the exit status. */
@@ -249,6 +255,14 @@ final class TroupeProcess implements AutoCloseable {
     }
   }
 
+  /** By write(2), to whatever. */
+  long bytesWritten() throws IOException {
+    return Files.readAllLines(Path.of("/proc/" + process.pid() + "/io")).stream()
+        .filter(line -> line.startsWith("wchar: "))
+        .mapToLong(line -> Long.parseLong(line.substring("wchar: ".length())))
+        .sum();
+  }
+
   boolean isAlive() {
     return process.isAlive();
   }
@@ -256,7 +270,7 @@ final class TroupeProcess implements AutoCloseable {
   @Override
   public void close() {
     if (process.isAlive()) {
-      process.destroyForcibly();
+      killWithKeeper();
       process.onExit().orTimeout(STOP_SECONDS, TimeUnit.SECONDS).join();
     }
   }

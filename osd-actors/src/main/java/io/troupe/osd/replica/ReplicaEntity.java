@@ -242,6 +242,7 @@ public final class ReplicaEntity {
           disk.execute(() -> f.replyTo().tell(check(f.fromObject())));
       case ReplicaCommand.FindExtents f ->
           core.take(new ReplicaRequest.FindExtents(f.fromObject(), f.replyTo()::tell));
+      case ReplicaCommand.CopyRange c -> refuse(c, Errno.EOPNOTSUPP, "this node copies nothing");
       case ReplicaCommand.Free f -> context.getLog().warn("event=unknown message={}", f);
       case ReplicaCommand.Move m -> core.take(new ReplicaRequest.Move(m.to(), m.replyTo()::tell));
       case ReplicaCommand.Receive r ->
@@ -315,6 +316,7 @@ public final class ReplicaEntity {
       case ReplicaCommand.Keep k -> k.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.SyncOf s -> s.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Discard d -> d.replyTo().tell(Result.failed(errno, detail));
+      case ReplicaCommand.CopyRange c -> c.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Free f -> {}
       case ReplicaCommand.Local other -> {}
     }

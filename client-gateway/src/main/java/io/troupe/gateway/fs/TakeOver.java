@@ -1,0 +1,121 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.locks.Lock;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.content.Flush;
+import io.troupe.gateway.content.Flushing;
+import io.troupe.gateway.content.OpenInode;
+import io.troupe.gateway.delegation.Holder;
+import io.troupe.gateway.locks.ClientLocks;
+import io.troupe.gateway.opens.Handles;
+import io.troupe.gateway.opens.Opener;
+import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.succession.Succession;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/** See {@link Succession}. What an MRC does not hear of here ends by its own time. */
+record TakeOver(
+    VolumeId volume,
+    ClusterPort cluster,
+    Mrc mrc,
+    Holder holder,
+    Partitions partitions,
+    Handles files,
+    Opener opener,
+    Flush flush,
+    ClientLocks locks)
+    implements Succession {
+  private static final int AT_ONCE = 256;
+
+  /** After that the locks of the dead one are gone anyway. */
+  private static final Duration TELL_LIMIT = Duration.ofSeconds(10);
+
+  @Override
+  public Identity identity() {
+    return new Identity(holder.id(), opener.atMrc().session().path().name());
+  }
+
+  @Override
+  public Optional<Written> unreported(long handle) {
+    return Optional.ofNullable(files.ofHandle(handle)).flatMap(OpenInode::unreported);
+  }
+
+  @Override
+  public List<Long> takeOver(Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held)
+      throws InterruptedException {
+    inSteps(handles, this::report);
+    tellAll(r -> new VolumeCommand.EndTerm(dead.holder(), Long.MAX_VALUE, r));
+    files.beginBehind(handles.stream().mapToLong(Inherited::handle).max().orElse(0));
+    inSteps(handles, this::open);
+    held.forEach(locks::inherit);
+    long end = System.nanoTime() + TELL_LIMIT.toNanos();
+    while (!locks.hasTold() && System.nanoTime() - end < 0) {
+      Thread.sleep(2);
+    }
+    tellAll(r -> new VolumeCommand.EndSession(dead.session(), r));
+    return handles.stream().map(Inherited::handle).filter(h -> files.ofHandle(h) == null).toList();
+  }
+
+  private static void inSteps(
+      List<Inherited> handles, Function<Inherited, CompletionStage<?>> action) {
+    for (int from = 0; from < handles.size(); from += AT_ONCE) {
+      List<Inherited> some = handles.subList(from, Math.min(handles.size(), from + AT_ONCE));
+      CompletableFuture.allOf(
+              some.stream()
+                  .map(h -> action.apply(h).toCompletableFuture())
+                  .toArray(CompletableFuture<?>[]::new))
+          .join();
+    }
+  }
+
+  /**
+   * A partition that nobody serves is not waited for: its next Volume knows nothing of the dead.
+   */
+  private void tellAll(Function<ActorRef<Result<Done>>, VolumeCommand> command) {
+    if (cluster.view().protocol() >= Protocol.DELEGATIONS) {
+      var unused =
+          partitions.<Done>ask(p -> cluster.askVolume(p, command)).toCompletableFuture().join();
+    }
+  }
+
+  private CompletionStage<?> report(Inherited file) {
+    if (file.written().isEmpty()) {
+      return CompletableFuture.completedFuture(Done.DONE);
+    }
+    Written w = file.written().get();
+    return mrc.<Attributes>once(
+        PartitionId.ofInode(volume, file.inode()),
+        r ->
+            new VolumeCommand.ReportSize(
+                file.inode(), w.truncateEpoch(), w.sizeBytes(), w.mtime(), false, r, true));
+  }
+
+  /** Nobody has a copy any more of what was written and not synced: that is made up for. */
+  private CompletionStage<?> open(Inherited file) {
+    return opener
+        .open(file.inode(), false)
+        .thenAccept(
+            opened -> {
+              if (opened instanceof Result.Ok<Opener.Opened>(Opener.Opened o)) {
+                OpenInode open = files.renumber(o.handle(), file.handle());
+                if (file.written().isPresent()) {
+                  var unused = flush.of(open, Flushing.FSYNC);
+                }
+              }
+            });
+  }
+}

@@ -1,0 +1,35 @@
+package io.troupe.gateway.succession;
+
+import java.util.Optional;
+
+/**
+ * Where one request notes by which name it asks, before it does: if it comes again, to another
+ * process, it asks by the same one, and is not carried out twice.
+ */
+public interface Memo {
+  /** Of a request that nobody repeats. */
+  Memo NONE = new Memo() {};
+
+  /** Is bound while a file system is called for a request that has one. */
+  ScopedValue<Memo> OF_CALL = ScopedValue.newInstance();
+
+  /** Four numbers, whose meaning is that of who has noted them. */
+  record Note(long a, long b, long c, long d) {}
+
+  /** To be asked before the call returns. */
+  static Memo ofCall() {
+    return OF_CALL.orElse(NONE);
+  }
+
+  /** What an earlier process has noted for the same request. */
+  default Optional<Note> before() {
+    return Optional.empty();
+  }
+
+  default void note(Note note) {}
+
+  /** Runs it when the request cannot come again. */
+  default void afterwards(Runnable action) {
+    action.run();
+  }
+}

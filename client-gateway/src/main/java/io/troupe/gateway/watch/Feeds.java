@@ -1,0 +1,49 @@
+package io.troupe.gateway.watch;
+
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.FsException;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.notice.Notices;
+import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.ports.Mrc;
+import java.util.concurrent.CompletionStage;
+
+/** The notices of a volume's partitions. */
+public record Feeds(VolumeId volume, ClusterPort cluster, Mrc mrc) implements Source {
+  @Override
+  public String name() {
+    return volume.toString().substring(0, 8);
+  }
+
+  @Override
+  public int partitions() {
+    if (cluster.view().protocol() < Protocol.DELEGATIONS) {
+      throw new FsException(
+          Errno.EOPNOTSUPP, "to watch needs a cluster whose nodes all run this version");
+    }
+    return cluster
+        .view()
+        .volume(volume)
+        .orElseThrow(() -> new FsException(Errno.ESTALE, "the volume was removed"))
+        .partitionIds()
+        .size();
+  }
+
+  @Override
+  public CompletionStage<Result<Notices>> notices(int partition, long from, boolean waits) {
+    return mrc.ask(
+        new PartitionId(volume, partition), r -> new VolumeCommand.Watch(from, waits, r));
+  }
+
+  @Override
+  public CompletionStage<Result<DirectoryPage>> list(long directory, long afterCookie) {
+    return mrc.ask(
+        PartitionId.ofInode(volume, directory),
+        r -> new VolumeCommand.ReadDirectory(directory, afterCookie, 1_000, r));
+  }
+}

@@ -1,0 +1,236 @@
+package io.troupe.gateway.watch;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.DirectoryEntry;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.notice.Notice;
+import io.troupe.actors.volume.DirectoryPage;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.IntStream;
+
+/**
+ * Tells what is changed below a directory, wherever that is moved. It knows all names there as they
+ * were at its cursor: by listings of now, and what has happened since taken back. Its calls wait,
+ * and throw {@link FsException}. Not thread-safe.
+ */
+public final class TreeWatch {
+  /** Where there are several partitions, and none had anything. */
+  private static final Duration PAUSE = Duration.ofMillis(100);
+
+  private final Source source;
+  private final long root;
+  private Backlog backlog;
+  private WatchedTree tree;
+
+  /**
+   * Begins to watch.
+   *
+   * @param cursor of the last change that was heard of; empty for what comes from now on
+   */
+  public TreeWatch(Source source, long root, Optional<String> cursor) {
+    this.source = source;
+    this.root = root;
+    this.backlog = new Backlog(source, cursor);
+    this.tree = new WatchedTree(root);
+    begin();
+  }
+
+  private void begin() {
+    backlog.fetch(false);
+    if (!backlog.hasGap()) {
+      load(root);
+    }
+  }
+
+  /** Behind all that was told. */
+  public String cursor() {
+    return backlog.cursor();
+  }
+
+  /** The next changes, in order; none where nothing has happened for a moment. */
+  public List<FileChange> next() throws InterruptedException {
+    backlog.fetch(Arrays.stream(backlog.sizes()).sum() == 0);
+    int[] ripe = backlog.sizes();
+    if (ripe.length > 1 && Arrays.stream(ripe).sum() == 0) {
+      Thread.sleep(PAUSE);
+    } else if (ripe.length > 1) {
+      backlog.fetch(false); // what these came behind may be another partition's
+    }
+    List<FileChange> changes = new ArrayList<>();
+    while (!backlog.hasGap() && Arrays.stream(ripe).anyMatch(n -> n > 0)) {
+      int partition = nextPartition();
+      ripe[partition] -= tell(partition, changes);
+    }
+    if (backlog.hasGap() && changes.isEmpty()) {
+      backlog = new Backlog(source, Optional.empty());
+      tree = new WatchedTree(root);
+      begin();
+      changes.add(
+          new FileChange(
+              FileChange.Kind.LOST, "", Optional.empty(), root, Instant.now(), cursor()));
+    }
+    return changes;
+  }
+
+  /** What is about something unknown waits while others may make that known. */
+  private int nextPartition() {
+    Comparator<Notice> order =
+        Comparator.<Notice, Boolean>comparing(n -> !isKnown(n)).thenComparing(Notice::time);
+    return IntStream.range(0, backlog.sizes().length)
+        .filter(p -> backlog.first(p).isPresent())
+        .boxed()
+        .min(Comparator.comparing(p -> backlog.first(p).orElseThrow(), order))
+        .orElseThrow();
+  }
+
+  private boolean isKnown(Notice notice) {
+    return switch (notice) {
+      case Notice.Entry e -> tree.hasDirectory(e.directory());
+      case Notice.Content c -> tree.has(c.inode());
+      case Notice.Status s -> tree.has(s.inode());
+    };
+  }
+
+  /** Returns how many notices that has taken. */
+  private int tell(int partition, List<FileChange> changes) {
+    String before = cursor();
+    Notice notice = backlog.take(partition);
+    switch (notice) {
+      case Notice.Entry e -> {
+        Optional<Notice.Entry> left =
+            backlog
+                .first(partition)
+                .filter(
+                    n ->
+                        n instanceof Notice.Entry l
+                            && l.to() == 0
+                            && l.from() == e.to()
+                            && l.time().equals(e.time()))
+                .map(n -> (Notice.Entry) backlog.take(partition));
+        entry(e, left).ifPresent(changes::add);
+        return left.isPresent() ? 2 : 1;
+      }
+      case Notice.Content c ->
+          inode(FileChange.Kind.MODIFIED, c.inode(), c.time(), before, changes);
+      case Notice.Status s ->
+          inode(FileChange.Kind.ATTRIBUTES, s.inode(), s.time(), before, changes);
+    }
+    return 1;
+  }
+
+  /** Once for each of its names: who goes on behind one of them but the last hears all again. */
+  private void inode(
+      FileChange.Kind kind, long inode, FileTime time, String before, List<FileChange> changes) {
+    List<String> paths = tree.paths(inode);
+    for (int i = 0; i < paths.size(); i++) {
+      changes.add(
+          new FileChange(
+              kind,
+              paths.get(i),
+              Optional.empty(),
+              inode,
+              time.toInstant(),
+              i == paths.size() - 1 ? cursor() : before));
+    }
+  }
+
+  /**
+   * A name leads elsewhere.
+   *
+   * @param left the name that the same inode has lost with that
+   */
+  private Optional<FileChange> entry(Notice.Entry e, Optional<Notice.Entry> left) {
+    Optional<String> path =
+        Optional.of(e).filter(this::isKnown).map(n -> tree.path(n.directory(), n.name()));
+    Optional<String> from = left.filter(this::isKnown).map(n -> tree.path(n.directory(), n.name()));
+    if (path.isPresent()) {
+      tree.set(e.directory(), e.name(), e.to());
+      if (e.isDirectory() && !e.mayHaveNames() && left.isEmpty()) {
+        tree.addDirectory(e.to());
+      } else if ((e.isDirectory() || e.mayHaveNames()) && !tree.hasDirectory(e.to())) {
+        load(e.to());
+      }
+    }
+    left.filter(this::isKnown).ifPresent(l -> tree.set(l.directory(), l.name(), 0));
+    FileChange.Kind kind =
+        path.isEmpty() || e.to() == 0
+            ? FileChange.Kind.DELETED
+            : from.isPresent() ? FileChange.Kind.MOVED : FileChange.Kind.CREATED;
+    return path.or(() -> from)
+        .map(
+            p ->
+                new FileChange(
+                    kind,
+                    p,
+                    from.filter(f -> path.isPresent()),
+                    e.to() == 0 ? e.from() : e.to(),
+                    e.time().toInstant(),
+                    cursor()));
+  }
+
+  /** Learns what was below an inode at the cursor, one level after the other. */
+  private void load(long top) {
+    for (List<Long> level = List.of(top); !level.isEmpty(); ) {
+      Map<Long, Map<Name, Long>> listed = new LinkedHashMap<>();
+      Set<Long> files = new HashSet<>();
+      for (long inode : level) {
+        list(inode, files).ifPresent(names -> listed.put(inode, names));
+      }
+      backlog.fetch(false);
+      Set<Long> below = new LinkedHashSet<>();
+      listed.forEach(
+          (directory, names) -> {
+            names.putAll(backlog.before(directory));
+            tree.addDirectory(directory);
+            names.forEach((name, inode) -> tree.set(directory, name, inode));
+            below.addAll(names.values());
+          });
+      level =
+          below.stream()
+              .filter(i -> i != 0 && !files.contains(i) && !tree.hasDirectory(i))
+              .toList();
+    }
+  }
+
+  /**
+   * Empty of what is no directory; what is gone may have been one.
+   *
+   * @param files gets those in it that are none
+   */
+  private Optional<Map<Name, Long>> list(long directory, Set<Long> files) {
+    Map<Name, Long> names = new HashMap<>();
+    for (long cookie = 0; names.size() <= WatchedTree.MOST; ) {
+      Result<DirectoryPage> found = source.list(directory, cookie).toCompletableFuture().join();
+      if (found instanceof Result.Failed<DirectoryPage> f
+          && (f.errno() == Errno.ENOTDIR || f.errno() == Errno.ENOENT)) {
+        return f.errno() == Errno.ENOTDIR ? Optional.empty() : Optional.of(names);
+      }
+      DirectoryPage page = found.orThrow();
+      for (DirectoryEntry e : page.entries()) {
+        names.put(e.name(), e.attributes().inode());
+        if (!e.attributes().isDirectory()) {
+          files.add(e.attributes().inode());
+        }
+      }
+      if (page.last()) {
+        break;
+      }
+      cookie = page.next();
+    }
+    return Optional.of(names);
+  }
+}

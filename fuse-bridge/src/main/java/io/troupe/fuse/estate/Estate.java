@@ -1,0 +1,114 @@
+package io.troupe.fuse.estate;
+
+import io.troupe.gateway.succession.Succession;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * What the process of a mount leaves to the next one, whenever it dies. That may be of a later
+ * version: another layout gets another format.
+ *
+ * <pre>
+ *   header   | minor (8) | flags (8) | device (8) | holder (8) | session (2 + 78) | directory (2 + 4096) |
+ *   slots    see {@link NotedHandles}, {@link NotedLocks}, {@link NotedRequests}
+ * </pre>
+ */
+public final class Estate {
+  private static final long FORMAT = 1;
+  private static final int MINOR = Slots.HEADER;
+  private static final int FLAGS = MINOR + 8;
+  private static final int DEVICE = FLAGS + 8;
+  private static final int HOLDER = DEVICE + 8;
+  private static final int SESSION = HOLDER + 8;
+  private static final int DIRECTORY = SESSION + 80;
+
+  /**
+   * Which mount it is, and what was agreed on with the kernel.
+   *
+   * @param device the minor number of the mount's
+   */
+  public record Mount(Path directory, int device, int minor, long flags) {}
+
+  private final MemorySegment memory;
+  private final NotedHandles handles;
+  private final NotedLocks locks;
+  private final NotedRequests requests;
+  private volatile Optional<Succession.Identity> noted = Optional.empty();
+
+  Estate(MemorySegment memory) {
+    this.memory = memory;
+    Slots slots = new Slots(memory);
+    this.handles = new NotedHandles(slots);
+    this.locks = new NotedLocks(slots);
+    this.requests = new NotedRequests(slots);
+  }
+
+  /** Of a new mount, in memory that is all zeros. */
+  static Estate begin(MemorySegment memory, Mount mount) {
+    Estate estate = new Estate(memory);
+    memory.set(ValueLayout.JAVA_LONG, MINOR, mount.minor());
+    memory.set(ValueLayout.JAVA_LONG, FLAGS, mount.flags());
+    memory.set(ValueLayout.JAVA_LONG, DEVICE, mount.device());
+    estate.text(DIRECTORY, mount.directory().toString());
+    memory.set(ValueLayout.JAVA_LONG, 0, FORMAT);
+    return estate;
+  }
+
+  /** Empty where a later version has left it. */
+  static Optional<Estate> left(MemorySegment memory) {
+    return memory.get(ValueLayout.JAVA_LONG, 0) == FORMAT
+        ? Optional.of(new Estate(memory))
+        : Optional.empty();
+  }
+
+  private long word(int at) {
+    return memory.get(ValueLayout.JAVA_LONG, at);
+  }
+
+  private void text(int at, String text) {
+    byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
+    MemorySegment.copy(bytes, 0, memory, ValueLayout.JAVA_BYTE, at + 2L, bytes.length);
+    memory.set(ValueLayout.JAVA_SHORT, at, (short) bytes.length);
+  }
+
+  private String text(int at) {
+    return new String(
+        memory
+            .asSlice(at + 2L, memory.get(ValueLayout.JAVA_SHORT, at))
+            .toArray(ValueLayout.JAVA_BYTE),
+        StandardCharsets.UTF_8);
+  }
+
+  public Mount mount() {
+    return new Mount(Path.of(text(DIRECTORY)), (int) word(DEVICE), (int) word(MINOR), word(FLAGS));
+  }
+
+  /** How MRCs know the process that has noted all this. */
+  public Succession.Identity identity() {
+    return new Succession.Identity(word(HOLDER), text(SESSION));
+  }
+
+  /** Half of it costs the next process the time in which MRCs notice a death by themselves. */
+  public void identity(Succession.Identity now) {
+    if (noted.filter(now::equals).isEmpty()) {
+      noted = Optional.of(now);
+      memory.set(ValueLayout.JAVA_LONG, HOLDER, now.holder());
+      text(SESSION, now.session());
+    }
+  }
+
+  public NotedHandles handles() {
+    return handles;
+  }
+
+  public NotedLocks locks() {
+    return locks;
+  }
+
+  public NotedRequests requests() {
+    return requests;
+  }
+}

@@ -1,0 +1,88 @@
+package io.troupe.fuse.estate;
+
+import io.troupe.actors.fs.FileTime;
+import io.troupe.gateway.succession.Succession;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.Supplier;
+
+/**
+ * The handles that the kernel has, and how far each has written. Thread-safe.
+ *
+ * <pre>
+ *   | 1 | handle | inode | for reading and writing | request | truncate epoch + 1 | size | mtime, ns |
+ * </pre>
+ */
+public final class NotedHandles {
+  private static final long KIND = 1;
+  private static final int REQUEST = 3;
+  private static final int EPOCH = 4;
+  private static final int SIZE = 5;
+  private static final int MTIME = 6;
+
+  /**
+   * One of them.
+   *
+   * @param request that it was the answer to; it may come again
+   */
+  public record Handle(Succession.Inherited file, boolean readWrite, long request) {}
+
+  private final Slots slots;
+  private final Map<Long, Integer> byHandle = new HashMap<>();
+
+  NotedHandles(Slots slots) {
+    this.slots = slots;
+    slots.ofKind(KIND).forEach(slot -> byHandle.put(slots.word(slot, 0), slot));
+  }
+
+  public synchronized void opened(long handle, long inode, boolean readWrite, long request) {
+    byHandle.put(handle, slots.add(KIND, handle, inode, readWrite ? 1 : 0, request));
+  }
+
+  /**
+   * Before a write is answered.
+   *
+   * @param now is asked in turn with others, so that the newest is noted last
+   */
+  public synchronized void written(long handle, Supplier<Optional<Succession.Written>> now) {
+    Integer slot = byHandle.get(handle);
+    Optional<Succession.Written> written = now.get();
+    if (slot != null && written.isPresent()) {
+      Succession.Written w = written.get();
+      if (slots.word(slot, EPOCH) != w.truncateEpoch() + 1L) {
+        slots.set(slot, EPOCH, 0); // no size counts with another epoch than its own
+      }
+      slots.set(slot, MTIME, ChronoUnit.NANOS.between(Instant.EPOCH, w.mtime().toInstant()));
+      slots.set(slot, SIZE, w.sizeBytes());
+      slots.set(slot, EPOCH, w.truncateEpoch() + 1L);
+    }
+  }
+
+  public synchronized void released(long handle) {
+    Integer slot = byHandle.remove(handle);
+    if (slot != null) {
+      slots.remove(slot);
+    }
+  }
+
+  public synchronized List<Handle> all() {
+    return byHandle.values().stream().map(this::handle).toList();
+  }
+
+  private Handle handle(int slot) {
+    long epoch = slots.word(slot, EPOCH);
+    FileTime mtime = FileTime.of(Instant.EPOCH.plusNanos(slots.word(slot, MTIME)));
+    Optional<Succession.Written> written =
+        epoch == 0
+            ? Optional.empty()
+            : Optional.of(new Succession.Written((int) (epoch - 1), slots.word(slot, SIZE), mtime));
+    return new Handle(
+        new Succession.Inherited(slots.word(slot, 0), slots.word(slot, 1), written),
+        slots.word(slot, 2) != 0,
+        slots.word(slot, REQUEST));
+  }
+}

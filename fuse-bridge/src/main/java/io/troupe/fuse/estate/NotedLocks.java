@@ -1,0 +1,109 @@
+package io.troupe.fuse.estate;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.locks.FileLocks;
+import io.troupe.actors.locks.Lock;
+import io.troupe.actors.locks.LockOwner;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.Consumer;
+
+/**
+ * The locks that programs have. What is new is noted before what it replaces goes; the request that
+ * was under way comes again, and ends that. Thread-safe.
+ *
+ * <pre>
+ *   | 2 | inode | owner | handle | start | end | pid | 1: exclusive, 2: by flock(2) |
+ * </pre>
+ */
+public final class NotedLocks {
+  private static final long KIND = 2;
+  private static final int EXCLUSIVE = 1;
+  private static final int FLOCK = 2;
+
+  private record File(FileLocks<Done> locks, Map<Lock, Integer> slots) {
+    File() {
+      this(new FileLocks<>(), new HashMap<>());
+    }
+  }
+
+  private final Slots slots;
+  private final Map<Long, File> files = new HashMap<>();
+
+  NotedLocks(Slots slots) {
+    this.slots = slots;
+    for (int slot : slots.ofKind(KIND)) {
+      long flags = slots.word(slot, 6);
+      LockOwner owner = new LockOwner(0, slots.word(slot, 1), (flags & FLOCK) != 0);
+      Lock lock =
+          new Lock(
+              owner,
+              slots.word(slot, 2),
+              (flags & EXCLUSIVE) != 0,
+              slots.word(slot, 3),
+              slots.word(slot, 4),
+              (int) slots.word(slot, 5));
+      File file = files.computeIfAbsent(slots.word(slot, 0), inode -> new File());
+      file.locks().add(lock);
+      file.slots().put(lock, slot);
+    }
+  }
+
+  /** Before the program is told. */
+  public synchronized void locked(long inode, Lock lock) {
+    files.computeIfAbsent(inode, i -> new File());
+    change(inode, locks -> locks.put(lock));
+  }
+
+  /** Before anybody else can have it. */
+  public synchronized void unlocks(long inode, LockOwner owner, long start, long end) {
+    change(inode, locks -> locks.remove(owner, start, end));
+  }
+
+  /** Likewise, of all that were set by a handle. */
+  public synchronized void closes(long inode, long handle) {
+    change(inode, locks -> locks.removeOf(handle));
+  }
+
+  private void change(long inode, Consumer<FileLocks<Done>> how) {
+    File file = files.get(inode);
+    if (file == null) {
+      return;
+    }
+    how.accept(file.locks());
+    Set<Lock> held = new HashSet<>(file.locks().held());
+    for (Lock lock : held) {
+      long flags = (lock.exclusive() ? EXCLUSIVE : 0) | (lock.owner().flock() ? FLOCK : 0);
+      file.slots()
+          .computeIfAbsent(
+              lock,
+              l ->
+                  slots.add(
+                      KIND,
+                      inode,
+                      l.owner().name(),
+                      l.handle(),
+                      l.start(),
+                      l.end(),
+                      l.pid(),
+                      flags));
+    }
+    for (Lock gone : file.slots().keySet().stream().filter(l -> !held.contains(l)).toList()) {
+      slots.remove(Objects.requireNonNull(file.slots().remove(gone)));
+    }
+    if (held.isEmpty()) {
+      files.remove(inode);
+    }
+  }
+
+  /** By inode. */
+  public synchronized Map<Long, List<Lock>> all() {
+    Map<Long, List<Lock>> all = new HashMap<>();
+    files.forEach((inode, file) -> all.put(inode, file.locks().held()));
+    return all;
+  }
+}

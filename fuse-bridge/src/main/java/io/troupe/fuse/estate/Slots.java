@@ -1,0 +1,87 @@
+package io.troupe.fuse.estate;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.FsException;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.VarHandle;
+import java.util.BitSet;
+import java.util.List;
+import java.util.stream.IntStream;
+
+/**
+ * Records of 64 bytes in memory that outlives the process, which may die between any two stores.
+ * The first word of a slot says its kind, and is written last; 0 is free. Thread-safe, where each
+ * slot has one writer at a time.
+ *
+ * <pre>
+ *   0        8              16                       8192
+ *   | format | slots in use | header of the Estate … | slot 0 | slot 1 | …
+ * </pre>
+ */
+final class Slots {
+  static final int WORDS = 7;
+  static final int HEADER = 16;
+  private static final int FIRST = 8192;
+  private static final int SLOT_BYTES = 64;
+
+  /** Memory is used as far as it was ever needed. */
+  private static final int MOST = 1 << 24;
+
+  static final long BYTES = FIRST + (long) MOST * SLOT_BYTES;
+
+  private static final VarHandle WORD = ValueLayout.JAVA_LONG.varHandle();
+
+  private final MemorySegment memory;
+  private final BitSet taken = new BitSet();
+
+  Slots(MemorySegment memory) {
+    this.memory = memory;
+    IntStream.range(0, inUse()).filter(slot -> kind(slot) != 0).forEach(taken::set);
+  }
+
+  private int inUse() {
+    return (int) memory.get(ValueLayout.JAVA_LONG, 8);
+  }
+
+  private static long at(int slot, int word) {
+    return FIRST + (long) slot * SLOT_BYTES + (word + 1L) * Long.BYTES;
+  }
+
+  long kind(int slot) {
+    return memory.get(ValueLayout.JAVA_LONG, at(slot, -1));
+  }
+
+  long word(int slot, int word) {
+    return memory.get(ValueLayout.JAVA_LONG, at(slot, word));
+  }
+
+  /** Behind all stores before it. */
+  void set(int slot, int word, long value) {
+    WORD.setRelease(memory, at(slot, word), value);
+  }
+
+  synchronized List<Integer> ofKind(long kind) {
+    return taken.stream().filter(slot -> kind(slot) == kind).boxed().toList();
+  }
+
+  /** Words that are not given are 0. */
+  synchronized int add(long kind, long... words) {
+    int slot = taken.nextClearBit(0);
+    if (slot == MOST) {
+      throw new FsException(Errno.ENOSPC, "a mount has " + MOST + " open files and locks at most");
+    }
+    taken.set(slot);
+    WORD.setRelease(memory, 8L, (long) Math.max(inUse(), slot + 1));
+    for (int word = 0; word < WORDS; word++) {
+      set(slot, word, word < words.length ? words[word] : 0);
+    }
+    set(slot, -1, kind);
+    return slot;
+  }
+
+  synchronized void remove(int slot) {
+    set(slot, -1, 0);
+    taken.clear(slot);
+  }
+}

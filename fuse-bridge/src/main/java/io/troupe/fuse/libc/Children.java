@@ -1,0 +1,140 @@
+package io.troupe.fuse.libc;
+
+import static java.lang.foreign.ValueLayout.ADDRESS;
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.foreign.MemorySegment;
+import java.lang.invoke.MethodHandle;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+
+/** Starts a program with descriptors of this process, which the class library cannot. */
+public final class Children {
+  private static final int CLOEXEC = 02000000;
+  private static final int MFD_CLOEXEC = 1;
+  private static final int CLONE_FILES = 0x400;
+  private static final int SIGKILL = 9;
+
+  /** So many more may be opened while the others are looked at. */
+  private static final int MORE = 64;
+
+  private static final MethodHandle MEMFD =
+      Symbols.withErrno("memfd_create", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT));
+  private static final MethodHandle UNSHARE =
+      Symbols.plain("unshare", FunctionDescriptor.of(JAVA_INT, JAVA_INT));
+  private static final MethodHandle ACTIONS_CLOSE =
+      Symbols.plain(
+          "posix_spawn_file_actions_addclose", FunctionDescriptor.of(JAVA_INT, ADDRESS, JAVA_INT));
+
+  /**
+   * One that runs.
+   *
+   * @param input the other end of its standard input
+   */
+  public record Child(int pid, int input) {}
+
+  private Children() {}
+
+  /** An empty file in memory that has no name. */
+  public static int memory(String label) throws IOException {
+    try (Arena arena = Arena.ofConfined()) {
+      CallState state = CallState.allocate(arena);
+      int fd = (int) MEMFD.invokeExact(state.memory(), arena.allocateFrom(label), MFD_CLOEXEC);
+      Helper.check("memfd_create", fd, state);
+      return fd;
+    } catch (IOException e) {
+      throw e;
+    } catch (Throwable t) {
+      throw Symbols.unexpected(t);
+    }
+  }
+
+  /**
+   * Starts one that reads from a pipe, and writes where this process does.
+   *
+   * @param environment {@code NAME=value}
+   * @param kept it has these under the same numbers, and no others
+   */
+  public static Child start(List<String> command, List<String> environment, List<Integer> kept)
+      throws IOException {
+    try (Arena arena = Arena.ofConfined()) {
+      CallState state = CallState.allocate(arena);
+      MemorySegment pipe = arena.allocate(JAVA_INT, 2);
+      Helper.check("pipe2", (int) Helper.PIPE2.invokeExact(state.memory(), pipe, CLOEXEC), state);
+      int theirs = pipe.getAtIndex(JAVA_INT, 0);
+      int end = behindOpenOnes();
+      try {
+        int pid =
+            Helper.spawn(
+                arena,
+                command,
+                environment,
+                actions -> {
+                  Helper.duplicate(actions, theirs, 0);
+                  for (int fd = 3; fd < end; fd++) {
+                    if (kept.contains(fd)) {
+                      Helper.duplicate(actions, fd, fd); // so it stays open in another program
+                    } else {
+                      int unused = (int) ACTIONS_CLOSE.invokeExact(actions, fd);
+                    }
+                  }
+                });
+        return new Child(pid, pipe.getAtIndex(JAVA_INT, 1));
+      } finally {
+        Descriptors.close(theirs);
+      }
+    } catch (IOException e) {
+      throw e;
+    } catch (Throwable t) {
+      throw Symbols.unexpected(t);
+    }
+  }
+
+  private static int behindOpenOnes() throws IOException {
+    try (Stream<Path> open = Files.list(Path.of("/proc/self/fd"))) {
+      return open.mapToInt(p -> Integer.parseInt(String.valueOf(p.getFileName()))).max().orElse(0)
+          + MORE;
+    }
+  }
+
+  /**
+   * The calling thread has that descriptor for itself from now on, and no other: it is closed when
+   * the thread ends, whatever becomes of the others. The thread can open no file and load no class
+   * any more.
+   *
+   * @return false where it stays one of the process
+   */
+  public static boolean keepAlone(int fd) throws IOException {
+    int end = behindOpenOnes();
+    try {
+      if ((int) UNSHARE.invokeExact(CLONE_FILES) != 0) {
+        return false;
+      }
+    } catch (Throwable t) {
+      throw Symbols.unexpected(t);
+    }
+    for (int other = 3; other < end; other++) {
+      if (other != fd) {
+        Descriptors.close(other);
+      }
+    }
+    return true;
+  }
+
+  /** Ends it, and waits for that. */
+  public static void kill(Child child) {
+    try (Arena arena = Arena.ofConfined()) {
+      CallState state = CallState.allocate(arena);
+      int unused = (int) Helper.KILL.invokeExact(state.memory(), child.pid(), SIGKILL);
+      int ignored =
+          (int) Helper.WAITPID.invokeExact(state.memory(), child.pid(), MemorySegment.NULL, 0);
+    } catch (Throwable t) {
+      throw Symbols.unexpected(t);
+    }
+  }
+}

@@ -1,0 +1,146 @@
+package io.troupe.fuse.ops;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.locks.Lock;
+import io.troupe.actors.locks.LockOwner;
+import io.troupe.fuse.estate.Estate;
+import io.troupe.fuse.estate.NotedHandles;
+import io.troupe.fuse.estate.NotedRequests;
+import io.troupe.fuse.estate.Server;
+import io.troupe.fuse.protocol.Opcode;
+import io.troupe.fuse.protocol.WriteIn;
+import io.troupe.fuse.transport.Request;
+import io.troupe.gateway.fs.InodeFileSystem;
+import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.succession.Succession;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What the operations of a mount note for its next process, and take from the one before. It does
+ * nothing where there will be none. Thread-safe.
+ */
+final class Bequest {
+  private static final Logger LOG = LoggerFactory.getLogger(Bequest.class);
+
+  private record Kept(Estate estate, Succession client) {}
+
+  private final InodeFileSystem fs;
+  private volatile Optional<Kept> kept = Optional.empty();
+
+  /** Handles of the process before, by the request that it may not have answered any more. */
+  private final Map<Long, Succession.Inherited> byRequest = new ConcurrentHashMap<>();
+
+  Bequest(InodeFileSystem fs) {
+    this.fs = fs;
+  }
+
+  /** Before the first request. */
+  void begin(Estate estate) {
+    Succession client = fs.succession().orElseThrow();
+    estate.identity(client.identity());
+    kept = Optional.of(new Kept(estate, client));
+  }
+
+  /** The same behind another process; returns the handles that the kernel has. */
+  List<NotedHandles.Handle> takeOver(Estate estate) throws InterruptedException {
+    List<NotedHandles.Handle> handles = estate.handles().all();
+    List<Succession.Inherited> files = handles.stream().map(NotedHandles.Handle::file).toList();
+    List<Long> lost =
+        fs.succession().orElseThrow().takeOver(estate.identity(), files, estate.locks().all());
+    if (!lost.isEmpty()) {
+      LOG.warn(
+          "files={} event=not-opened-again effect=\"who has them open gets EBADF\"", lost.size());
+    }
+    handles.forEach(h -> byRequest.put(h.request(), h.file()));
+    begin(estate);
+    return handles;
+  }
+
+  /** Has a request carried out; once, where that matters, however often it comes. */
+  void handle(Request r, Operation operation) {
+    if (kept.isEmpty() || !isOnce(r)) {
+      operation.handle(r);
+      return;
+    }
+    NotedRequests.Noted memo = kept.get().estate().requests().of(r.number());
+    r.onReplied(memo::answered);
+    ScopedValue.where(Memo.OF_CALL, memo).run(() -> operation.handle(r));
+  }
+
+  private static boolean isOnce(Request r) {
+    return switch (r.opcode()) {
+      case Opcode.CREATE,
+          Opcode.MKNOD,
+          Opcode.MKDIR,
+          Opcode.SYMLINK,
+          Opcode.LINK,
+          Opcode.UNLINK,
+          Opcode.RMDIR,
+          Opcode.RENAME,
+          Opcode.RENAME2,
+          Opcode.SETXATTR,
+          Opcode.REMOVEXATTR ->
+          true;
+      case Opcode.WRITE -> WriteIn.appends(r.memory(), r.body());
+      default -> false;
+    };
+  }
+
+  /** What the process before has opened for this request: the kernel has never got it. */
+  Optional<Succession.Inherited> openedInVain(Request r) {
+    return r.isResent() ? Optional.ofNullable(byRequest.remove(r.number())) : Optional.empty();
+  }
+
+  void opened(long handle, long inode, boolean readWrite, long request) {
+    kept.ifPresent(
+        k -> {
+          k.estate().identity(k.client().identity());
+          k.estate().handles().opened(handle, inode, readWrite, request);
+        });
+  }
+
+  void written(long handle) {
+    kept.ifPresent(k -> k.estate().handles().written(handle, () -> k.client().unreported(handle)));
+  }
+
+  /** Gives a handle back; until that is done the next process has to know of its writes. */
+  CompletionStage<Result<Done>> release(long inode, long handle) {
+    kept.ifPresent(k -> k.estate().locks().closes(inode, handle));
+    var unused = fs.locks().closed(inode, handle);
+    return fs.release(handle)
+        .whenComplete(
+            (released, failure) -> kept.ifPresent(k -> k.estate().handles().released(handle)));
+  }
+
+  void locked(long inode, Lock lock) {
+    kept.ifPresent(
+        k -> {
+          k.estate().identity(k.client().identity());
+          k.estate().locks().locked(inode, lock);
+        });
+  }
+
+  /** Before a lock is asked for: flock(2) gives the one back that it changes. */
+  void locks(long inode, Lock lock) {
+    if (lock.owner().flock()) {
+      kept.ifPresent(k -> k.estate().locks().unlocks(inode, lock.owner(), 0, Long.MAX_VALUE));
+    }
+  }
+
+  CompletionStage<Result<Done>> unlock(long inode, LockOwner owner, long start, long end) {
+    kept.ifPresent(k -> k.estate().locks().unlocks(inode, owner, start, end));
+    return fs.locks().unlock(inode, owner, start, end);
+  }
+
+  /** What {@link XattrNames#SERVER} says; empty where the mount would end with this process. */
+  Optional<String> server() {
+    return kept.map(k -> Server.ofThisProcess().toString());
+  }
+}

@@ -1,0 +1,43 @@
+package io.troupe.fuse.ops;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.fuse.protocol.CopyRangeIn;
+import io.troupe.fuse.protocol.WriteIn;
+import io.troupe.fuse.transport.Request;
+
+/** COPY_FILE_RANGE: by the cluster. After EOPNOTSUPP the kernel reads and writes, this one time. */
+final class CopyFileRange implements Operation {
+  private final Session session;
+
+  CopyFileRange(Session session) {
+    this.session = session;
+  }
+
+  @Override
+  public void handle(Request r) {
+    CopyRangeIn in = CopyRangeIn.read(r.memory(), r.body());
+    // Only a write knows whose privileges it takes away.
+    if (session
+        .attributes()
+        .last(in.toInode())
+        .filter(a -> !Arguments.isPrivileged(a.mode()))
+        .isEmpty()) {
+      r.fail(Errno.EOPNOTSUPP);
+      return;
+    }
+    r.answer(
+        session
+            .fs()
+            .copy(
+                in.from(),
+                in.fromOffset(),
+                in.to(),
+                in.toOffset(),
+                Math.min(in.length(), Integer.MAX_VALUE)),
+        (request, copied) -> {
+          session.attributes().written(in.toInode(), in.toOffset() + copied);
+          WriteIn.writeReply(request.memory(), Request.REPLY_BODY, Math.toIntExact(copied));
+          request.reply(WriteIn.REPLY_BYTES);
+        });
+  }
+}

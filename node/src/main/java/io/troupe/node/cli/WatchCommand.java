@@ -1,0 +1,106 @@
+package io.troupe.node.cli;
+
+import com.typesafe.config.ConfigFactory;
+import io.troupe.gateway.client.TroupeVolume;
+import io.troupe.gateway.client.TroupeWatch;
+import io.troupe.gateway.watch.FileChange;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+
+/** {@code troupe watch PATH}. */
+@Command(
+    name = "watch",
+    description =
+        "Tell what anybody changes below a directory, through whichever mount, a line each, until Ctrl-C.",
+    mixinStandardHelpOptions = true)
+final class WatchCommand implements Callable<Integer> {
+  @ParentCommand private @Nullable TroupeCommand parent;
+
+  @Mixin private final ClusterOptions cluster = new ClusterOptions();
+
+  @Parameters(paramLabel = "PATH", description = "a directory in a mounted volume")
+  private Path path = Path.of("");
+
+  @Option(
+      names = "--since",
+      paramLabel = "CURSOR",
+      description = "go on behind the change that had this cursor (default: from now on)")
+  private @Nullable String since;
+
+  @Option(names = "--json", description = "for machines")
+  private boolean json;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    MountedPath mounted = MountedPath.of(path);
+    if (!Files.isDirectory(mounted.real())) {
+      throw new CommandFailure(path + " is no directory; watch the one that it is in");
+    }
+    try (Outside troupe =
+            Outside.connect(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()));
+        TroupeVolume volume = troupe.await(troupe.client().openVolume(mounted.mount().volume()))) {
+      var unused = mounted.in(troupe, volume);
+      try (TroupeWatch watch =
+          await(
+              since == null
+                  ? volume.watch(mounted.inVolume())
+                  : volume.watch(mounted.inVolume(), since))) {
+        System.err.printf("Watching %s from %s%n", path, watch.cursor());
+        while (!System.out.checkError()) { // as long as anybody reads
+          await(watch.next())
+              .forEach(change -> System.out.println(json ? json(change) : line(change)));
+        }
+      }
+    }
+    return 0;
+  }
+
+  /** For as long as it takes. */
+  private static <T> T await(CompletionStage<T> stage) throws InterruptedException {
+    try {
+      return stage.toCompletableFuture().get();
+    } catch (ExecutionException e) {
+      throw e.getCause() instanceof RuntimeException r ? r : new IllegalStateException(e);
+    }
+  }
+
+  private static String kind(FileChange change) {
+    return change.kind().name().toLowerCase(Locale.ROOT);
+  }
+
+  /** Not by {@link Path}, which takes only what the locale has. */
+  private String below(String name) {
+    return name.isEmpty() ? path.toString() : path + "/" + name;
+  }
+
+  private String line(FileChange change) {
+    String names =
+        change.from().map(from -> below(from) + " -> ").orElse("") + below(change.path());
+    return "%s %-10s %s"
+        .formatted(change.cursor(), kind(change), names.replaceAll("\\p{Cntrl}", "?"));
+  }
+
+  private String json(FileChange change) {
+    Map<String, Object> all = new LinkedHashMap<>();
+    all.put("kind", kind(change));
+    all.put("path", below(change.path()));
+    change.from().ifPresent(from -> all.put("from", below(from)));
+    all.put("inode", change.inode());
+    all.put("time", change.time().toString());
+    all.put("cursor", change.cursor());
+    return Json.of(all);
+  }
+}

@@ -1,0 +1,148 @@
+package io.troupe.node.runtime;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.FsException;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.gateway.client.TroupeClient;
+import io.troupe.gateway.fs.VolumeFileSystem;
+import io.troupe.sharding.Entities;
+import io.troupe.sharding.Registry;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Semaphore;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Copies ranges between files for clients that are elsewhere, by a client of this node that is made
+ * for the first of them. Thread-safe.
+ */
+final class RangeCopier implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(RangeCopier.class);
+  private static final int AT_ONCE = 4;
+  private static final int PIECE_BYTES = 4 << 20;
+
+  /** The fsync of more may take longer than its client waits. */
+  private static final long MOST_BYTES = 128 << 20;
+
+  /** Nothing is written late: neither by trying again nor after an OSD has lost it. */
+  private static final Config SOON =
+      ConfigFactory.parseString(
+          "request-timeout = %1$ds, content-timeout = %1$ds, disk-timeout = %1$ds, unsynced-memory = 0, hard = false"
+              .formatted(ReplicaCommand.CopyRange.WRITE_LIMIT.toSeconds()));
+
+  private final ActorSystem<?> system;
+  private final Entities entities;
+  private final Semaphore free = new Semaphore(AT_ONCE);
+  private final Map<VolumeId, VolumeFileSystem> volumes = new HashMap<>();
+  private Optional<TroupeClient> client = Optional.empty();
+  private boolean closed;
+
+  RangeCopier(ActorSystem<?> system, Entities entities) {
+    this.system = system;
+    this.entities = entities;
+  }
+
+  /** Returns at once. */
+  void copy(FileId to, ReplicaCommand.CopyRange c) {
+    if (!free.tryAcquire()) {
+      c.replyTo().tell(Result.failed(Errno.EBUSY, "this node is at " + AT_ONCE + " copies"));
+      return;
+    }
+    Thread.ofPlatform().daemon().name("copy").start(() -> c.replyTo().tell(outcome(to, c)));
+  }
+
+  private Result<Long> outcome(FileId to, ReplicaCommand.CopyRange c) {
+    try {
+      return Result.ok(between(volume(to.volume()), to.inode(), c));
+    } catch (FsException e) {
+      return Result.failed(e.errno(), e.detail());
+    } catch (CompletionException e) {
+      LOG.debug("file={} event=not-copied", to, e);
+      return Result.failed(Errno.EIO, String.valueOf(e.getCause()));
+    } finally {
+      free.release();
+    }
+  }
+
+  private synchronized VolumeFileSystem volume(VolumeId id) {
+    DirectoryView view = Registry.get(system).view();
+    volumes.keySet().removeIf(known -> view.volume(known).isEmpty());
+    Optional<VolumeRecord> volume = view.volume(id).filter(v -> !closed);
+    if (volume.isEmpty()) {
+      throw new FsException(Errno.ESTALE, "volume " + id + " is not served here");
+    }
+    if (client.isEmpty()) {
+      client = Optional.of(TroupeClient.inProcess(system, entities, SOON));
+    }
+    return volumes.computeIfAbsent(
+        id, i -> client.get().openFileSystem(volume.get().name()).toCompletableFuture().join());
+  }
+
+  private static <T> T await(CompletionStage<Result<T>> stage) {
+    return stage.toCompletableFuture().join().orThrow();
+  }
+
+  private static long between(VolumeFileSystem fs, long toInode, ReplicaCommand.CopyRange c) {
+    long from = await(fs.open(c.fromInode(), false)).handle();
+    try {
+      long to = await(fs.open(toInode, false)).handle();
+      try {
+        long copied = pieces(fs, from, to, c);
+        await(fs.fsync(to));
+        return copied;
+      } finally {
+        var unused = fs.release(to).toCompletableFuture().join();
+      }
+    } finally {
+      var unused = fs.release(from);
+    }
+  }
+
+  private static long pieces(VolumeFileSystem fs, long from, long to, ReplicaCommand.CopyRange c) {
+    Instant until = Instant.EPOCH.plus(c.untilMicros(), ChronoUnit.MICROS);
+    long length = Math.min(c.length(), MOST_BYTES);
+    long copied = 0;
+    try (Arena arena = Arena.ofShared()) {
+      MemorySegment piece = arena.allocate(PIECE_BYTES);
+      while (copied < length) {
+        int read =
+            await(
+                fs.read(
+                    from,
+                    c.fromOffset() + copied,
+                    piece.asSlice(0, Math.min(PIECE_BYTES, length - copied))));
+        boolean isLate = Instant.now().isAfter(until);
+        if (isLate && copied == 0) {
+          throw new FsException(Errno.EAGAIN, "its client is about to give up");
+        }
+        if (isLate || read == 0) {
+          break;
+        }
+        copied += await(fs.write(to, c.toOffset() + copied, piece.asSlice(0, read), false));
+      }
+    }
+    return copied;
+  }
+
+  @Override
+  public synchronized void close() {
+    closed = true;
+    client.ifPresent(TroupeClient::close);
+  }
+}

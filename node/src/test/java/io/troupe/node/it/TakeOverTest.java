@@ -1,0 +1,196 @@
+package io.troupe.node.it;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.troupe.fuse.estate.Server;
+import io.troupe.node.cli.TroupeCommand;
+import io.troupe.testkit.Eventually;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Execution;
+import org.junit.jupiter.api.parallel.ExecutionMode;
+
+/**
+ * A mount outlives its process. {@code -Dkills=100} kills it so often under the work of programs,
+ * and says how long they have waited.
+ */
+@RequiresMount
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Execution(ExecutionMode.SAME_THREAD)
+final class TakeOverTest {
+  private static final int KILLS = Integer.getInteger("kills", 3);
+  private static final Duration LIMIT = Duration.ofSeconds(60);
+
+  /** Each is repeated, with {@code $n} counting, and may never fail. */
+  private static final Map<String, String> WORK =
+      Map.of(
+          "names",
+              "mkdir d; (set -C; echo $n >d/f); ln d/f d/g; ln -s f d/s; mv d/g d/h; rm d/f d/s; test $(cat d/h) = $n; rm d/h; rmdir d",
+          "appends", "for i in 0 1 2 3 4 5 6 7 8 9; do echo $n$i; done >>log",
+          "git",
+              "git init -q .; echo $n >f$((n % 9)); git add .; git -c gc.auto=0 -c user.name=t -c user.email=t@example.org commit -qm $n",
+          "sqlite",
+              "sqlite3 -bail db 'create table if not exists t(x); insert into t values (randomblob(3000))'",
+          "fio",
+              "fio --name=f --size=1m --bs=8k --rw=randwrite --fsync=32 --verify=crc32c --verify_state_save=0 --randseed=$n >/dev/null");
+
+  private Optional<SharedVolume> volume = Optional.empty();
+  private Path outside = Path.of("");
+  private Path mount = Path.of("");
+  private Path other = Path.of("");
+
+  @BeforeAll
+  void mount(@TempDir Path dir) throws IOException {
+    SharedVolume shared = new SharedVolume(dir);
+    volume = Optional.of(shared);
+    outside = dir;
+    other = shared.first();
+    mount = shared.mount("home");
+    assumeTrue(
+        Shell.attempt(mount, "getfattr -n user." + Server.ATTRIBUTE + " .").status() == 0,
+        "needs Linux 6.9");
+  }
+
+  @AfterAll
+  void unmount() {
+    Shell.Outcome unused =
+        Shell.attempt(outside, "timeout 20 umount " + mount); // its last process ends with that
+    volume.ifPresent(SharedVolume::close);
+  }
+
+  /** Returns for how long the mount was away. */
+  private Duration kill() throws IOException {
+    Server before = Server.of(mount);
+    long killed = System.nanoTime();
+    assertThat(ProcessHandle.of(before.pid()).orElseThrow().destroyForcibly()).isTrue();
+    Eventually.holds("another process serves", LIMIT, () -> !Server.of(mount).equals(before));
+    return Duration.ofNanos(System.nanoTime() - killed);
+  }
+
+  private static FileChannel open(Path file) throws IOException {
+    return FileChannel.open(
+        file, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
+  }
+
+  private static String read(FileChannel file) throws IOException {
+    ByteBuffer text = ByteBuffer.allocate(100);
+    file.read(text, 0);
+    return UTF_8.decode(text.flip()).toString();
+  }
+
+  @Test
+  void filesStayOpenAndLockedWithAllThatWasWritten() throws IOException {
+    try (FileChannel nameless = open(mount.resolve("nameless"));
+        FileChannel locked = open(mount.resolve("locked"));
+        FileChannel there = open(other.resolve("locked"));
+        FileChannel untold = open(mount.resolve("untold"))) {
+      nameless.write(UTF_8.encode("without a name"));
+      Files.delete(mount.resolve("nameless"));
+      FileLock lock = locked.lock(0, 10, false);
+      untold.write(UTF_8.encode("no MRC has heard of this"));
+
+      kill();
+
+      assertThat(other.resolve("untold")).hasContent("no MRC has heard of this");
+      assertThat(read(nameless)).isEqualTo("without a name");
+      assertThat(there.tryLock(5, 1, true)).isNull();
+      lock.release();
+      assertThat(there.tryLock(5, 1, true)).isNotNull();
+      assertThat(locked.tryLock(0, 10, false)).isNull();
+    }
+  }
+
+  @Test
+  void remountHasAnotherProcessServe() throws IOException {
+    Server before = Server.of(mount);
+
+    assertThat(TroupeCommand.run("remount", mount.toString())).isZero();
+
+    assertThat(Server.of(mount)).isNotEqualTo(before);
+    assertThat(TroupeCommand.run("remount", other.toString())).as("that of a node").isOne();
+  }
+
+  private int rounds(String work) throws IOException {
+    Path count = outside.resolve(work + ".rounds");
+    return Files.exists(count) ? (int) Files.size(count) : 0;
+  }
+
+  private Process begin(String work, String round) throws IOException {
+    String script =
+        "mkdir %1$s/%2$s; cd %1$s/%2$s; n=1; until [ -e %3$s/stop ]; do %4$s; echo >>%3$s/%2$s.rounds; n=$((n + 1)); done";
+    return new ProcessBuilder("/bin/sh", "-ec", script.formatted(mount, work, outside, round))
+        .redirectErrorStream(true)
+        .redirectOutput(outside.resolve(work + ".out").toFile())
+        .start();
+  }
+
+  private void allGetOn(Map<String, Process> programs) throws IOException {
+    for (Map.Entry<String, Process> p : programs.entrySet()) {
+      int before = rounds(p.getKey());
+      Eventually.holds(
+          p.getKey() + " gets on",
+          LIMIT,
+          () -> rounds(p.getKey()) > before || !p.getValue().isAlive());
+      assertThat(outside.resolve(p.getKey() + ".out")).as(p.getKey()).hasContent("");
+      assertThat(p.getValue().isAlive()).as(p.getKey()).isTrue();
+    }
+  }
+
+  @Test
+  void noProgramNoticesMoreThanAPause() throws IOException {
+    Map<String, Process> programs = new TreeMap<>();
+    List<Duration> pauses = new ArrayList<>();
+    try {
+      for (Map.Entry<String, String> work : WORK.entrySet()) {
+        programs.put(work.getKey(), begin(work.getKey(), work.getValue()));
+      }
+      for (int i = 0; i < KILLS; i++) {
+        allGetOn(programs);
+        pauses.add(kill());
+      }
+      allGetOn(programs);
+      Files.createFile(outside.resolve("stop"));
+      programs.forEach(
+          (work, p) ->
+              assertThat(p.onExit().thenApply(Process::exitValue))
+                  .as(work)
+                  .succeedsWithin(LIMIT)
+                  .isEqualTo(0));
+    } finally {
+      programs.values().forEach(Process::destroyForcibly);
+    }
+
+    Collections.sort(pauses);
+    System.out.printf(
+        "%d kills: median pause %d ms, longest %d ms%n",
+        KILLS, pauses.get(KILLS / 2).toMillis(), pauses.getLast().toMillis());
+    assertThat(Files.readAllLines(other.resolve("appends/log")))
+        .isEqualTo(
+            IntStream.range(10, 10 * rounds("appends") + 10).mapToObj(Integer::toString).toList());
+    assertThat(
+            Shell.run(other, "sqlite3 sqlite/db 'pragma integrity_check; select count(*) from t'"))
+        .isEqualTo("ok\n" + rounds("sqlite") + "\n");
+    assertThat(Shell.run(other, "cd git && git fsck && git rev-list --count HEAD"))
+        .isEqualTo(rounds("git") + "\n");
+  }
+}
