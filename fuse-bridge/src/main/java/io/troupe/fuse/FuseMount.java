@@ -24,6 +24,7 @@ import io.troupe.fuse.transport.Reader;
 import io.troupe.fuse.transport.RequestPool;
 import io.troupe.gateway.fs.InodeFileSystem;
 import java.io.IOException;
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -47,6 +48,9 @@ public final class FuseMount implements AutoCloseable {
 
   private static final Duration BUSY_RETRY = Duration.ofMillis(50);
 
+  /** No term lasts longer. */
+  private static final Duration LONGEST_VALID = Duration.ofSeconds(3);
+
   private final Path directory;
   private final FuseSettings settings;
   private final Mounter mounter;
@@ -55,7 +59,7 @@ public final class FuseMount implements AutoCloseable {
   private final RequestPool pool;
   private final List<DeviceChannel> channels;
   private final List<Reader> readers;
-  private final Optional<Keeper> keeper;
+  private final Keeper keeper;
   private final AtomicInteger readersLeft;
   private final CompletableFuture<Void> unmounted = new CompletableFuture<>();
 
@@ -67,7 +71,7 @@ public final class FuseMount implements AutoCloseable {
       Operations operations,
       RequestPool pool,
       List<DeviceChannel> channels,
-      Optional<Keeper> keeper) {
+      Keeper keeper) {
     this.keeper = keeper;
     this.directory = directory;
     this.settings = settings;
@@ -114,6 +118,9 @@ public final class FuseMount implements AutoCloseable {
     Estate.Mount was = left.estate().mount();
     Operations operations =
         new Operations(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
+    // What the dead one has let the kernel keep nobody can recall: others wait until that is over.
+    long valid = Math.min(settings.entryTimeout().toMillis(), LONGEST_VALID.toMillis());
+    Thread.sleep(Math.max(0, valid - ManagementFactory.getRuntimeMXBean().getUptime()));
     operations.takeOver(left.estate());
     List<DeviceChannel> channels = left.channels().stream().map(DeviceChannel::of).toList();
     operations.notifyBy(channels.getFirst());
@@ -131,7 +138,7 @@ public final class FuseMount implements AutoCloseable {
             operations,
             pool,
             channels,
-            Optional.of(Keeper.start(left, successor)));
+            Keeper.start(left, successor));
     mount.start();
     LOG.info("taken over volume={} directory={}", settings.volume(), was.directory());
     return mount;
@@ -174,12 +181,13 @@ public final class FuseMount implements AutoCloseable {
       }
       operations.notifyBy(first);
       Connection connection = Connection.of(path);
-      Optional<Keeper> keeper = Optional.empty();
-      if (successor.isPresent()) {
-        keeper =
-            Optional.of(
-                Keeper.start(bequeath(operations, path, connection, channels), successor.get()));
-      }
+      InitIn kernel = operations.offer();
+      Estate.Mount agreed =
+          new Estate.Mount(path, connection.minor(), kernel.minor(), kernel.flags());
+      Keeper keeper =
+          successor.isPresent()
+              ? Keeper.start(bequeath(operations, agreed, channels), successor.get())
+              : Keeper.start(agreed);
       FuseMount mount =
           new FuseMount(path, settings, mounter, connection, operations, pool, channels, keeper);
       mount.start();
@@ -204,14 +212,11 @@ public final class FuseMount implements AutoCloseable {
   }
 
   private static Inheritance bequeath(
-      Operations operations, Path path, Connection connection, List<DeviceChannel> channels)
-      throws IOException {
-    InitIn kernel = operations.offer();
-    boolean resends = (kernel.flags() & InitFlags.HAS_RESEND) != 0;
+      Operations operations, Estate.Mount mount, List<DeviceChannel> channels) throws IOException {
+    boolean resends = (mount.flags() & InitFlags.HAS_RESEND) != 0;
     Inheritance inheritance =
         Inheritance.begin(
-            new Estate.Mount(path, connection.minor(), kernel.minor(), kernel.flags()),
-            resends ? channels.stream().map(DeviceChannel::fd).toList() : List.of());
+            mount, resends ? channels.stream().map(DeviceChannel::fd).toList() : List.of());
     if (resends) {
       operations.leaveIn(inheritance.estate());
     }
@@ -273,7 +278,7 @@ public final class FuseMount implements AutoCloseable {
 
   /** On the last reader: nothing comes in any more; what is under way goes on to its end. */
   private void end() {
-    keeper.ifPresent(Keeper::close);
+    keeper.close();
     boolean quiet = false;
     try {
       quiet = pool.awaitAll(settings.unmountTimeout());
@@ -341,7 +346,7 @@ public final class FuseMount implements AutoCloseable {
    */
   @Override
   public void close() throws IOException {
-    keeper.ifPresent(Keeper::close);
+    keeper.close(); // who is killed on its way out is not to be followed
     try {
       if (!unmountedInTime()) {
         LOG.warn(

@@ -32,8 +32,8 @@ public sealed interface ReplicaCommand {
    * The OSD's node copies a range of a file of the same volume into this one, as a client would,
    * and syncs it. It may copy less, and answers how much. A failure may have left a part of it.
    *
-   * @param untilMicros by the cluster's clocks, after which it begins no write; one that is begun
-   *     has {@link #WRITE_LIMIT}
+   * @param untilMicros by the cluster's clocks, after which it begins no write; none is carried out
+   *     {@link #WRITE_LIMIT} later
    */
   record CopyRange(
       long fromInode,
@@ -43,7 +43,7 @@ public sealed interface ReplicaCommand {
       long untilMicros,
       ActorRef<Result<Long>> replyTo)
       implements ReplicaCommand {
-    public static final Duration WRITE_LIMIT = Duration.ofSeconds(5);
+    public static final Duration WRITE_LIMIT = Duration.ofSeconds(7);
   }
 
   /**

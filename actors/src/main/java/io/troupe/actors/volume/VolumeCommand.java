@@ -512,8 +512,16 @@ public sealed interface VolumeCommand {
    * will say; until then others wait for what they concern. ESTALE where something is not as the
    * shares expect it. Repeated, it is answered the same.
    */
-  record Prepare(TransactionId transaction, List<Share> shares, ActorRef<Result<Vote>> replyTo)
+  record Prepare(
+      TransactionId transaction,
+      List<Share> shares,
+      ActorRef<Result<Vote>> replyTo,
+      @Added long holder)
       implements Across {
+    public Prepare(TransactionId transaction, List<Share> shares, ActorRef<Result<Vote>> replyTo) {
+      this(transaction, shares, replyTo, 0);
+    }
+
     public Prepare {
       shares = List.copyOf(shares);
     }

@@ -48,7 +48,8 @@ public final class TroupeWatch implements AutoCloseable {
 
   /**
    * The next changes, as soon as there are any; none when it is closed. After a failure, EIO where
-   * no MRC answers, it is closed: another one goes on from the {@link #cursor}.
+   * no MRC answers or ENOENT where the directory is gone, it is closed: another one goes on from
+   * the {@link #cursor}.
    */
   public synchronized CompletionStage<List<FileChange>> next() {
     return closed

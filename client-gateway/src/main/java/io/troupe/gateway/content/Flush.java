@@ -16,8 +16,11 @@ import io.troupe.gateway.ports.Mrc;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -54,7 +57,7 @@ public final class Flush {
   private final Rewrites rewrites;
   private final FormerOsds former;
   private final Leftovers leftovers = new Leftovers();
-  private final AtomicBoolean confirming = new AtomicBoolean();
+  private final Set<OsdId> confirming = ConcurrentHashMap.newKeySet();
 
   /**
    * For all files of a volume.
@@ -90,18 +93,19 @@ public final class Flush {
 
   /** Others see how far this client has written, whatever is being flushed. */
   public CompletionStage<Result<Done>> publish(OpenInode open) {
-    return publish(open, false);
+    return told(open, open.content().unreported(), false);
   }
 
-  /** The same, for a recall. */
+  /** The same, for a recall; nothing is left to be told then of what was written before. */
   public CompletionStage<Result<Done>> handBack(OpenInode open) {
-    return publish(open, true);
+    long writes = open.content().writesDone();
+    return told(open, open.content().toHandBack(), true)
+        .thenApply(r -> r.map(done -> open.content().handedBack(writes)));
   }
 
-  private CompletionStage<Result<Done>> publish(OpenInode open, boolean handsBack) {
-    return open.content()
-        .unreported()
-        .map(
+  private CompletionStage<Result<Done>> told(
+      OpenInode open, Optional<KnownContent.Report> news, boolean handsBack) {
+    return news.map(
             known ->
                 report(open.file(), known, false, handsBack)
                     .thenApply(r -> r.map(attributes -> Done.DONE)))
@@ -248,8 +252,10 @@ public final class Flush {
 
   /** The same, where it is not under way and there is anything to ask for; nobody waits for it. */
   public void confirmLater() {
-    if (!leftovers.isEmpty() && confirming.compareAndSet(false, true)) {
-      var unused = confirm().whenComplete((r, failure) -> confirming.set(false));
+    for (Leftovers.Question q : leftovers.questions()) {
+      if (confirming.add(q.osd())) {
+        var unused = confirm(List.of(q)).whenComplete((r, failure) -> confirming.remove(q.osd()));
+      }
     }
   }
 

@@ -1,5 +1,6 @@
 package io.troupe.gateway.content;
 
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.ReplicaLocation;
@@ -376,6 +377,26 @@ public final class KnownContent {
     return sizeUnreported || mtimeUnreported || reporting
         ? Optional.of(new Report(truncateEpoch, sizeBytes, mtime, false))
         : Optional.empty();
+  }
+
+  /** The same with all that a report says. */
+  synchronized Optional<Report> toHandBack() {
+    return unreported()
+        .map(r -> new Report(r.truncateEpoch(), r.sizeBytes(), r.mtime(), clearsPrivileges));
+  }
+
+  /**
+   * The MRC has it.
+   *
+   * @param writes how many were done before it was asked for
+   */
+  synchronized Done handedBack(long writes) {
+    if (writes == writesDone && writesUnderWay == 0) {
+      sizeUnreported = false;
+      mtimeUnreported = false;
+      clearsPrivileges = false;
+    }
+    return Done.DONE;
   }
 
   /** Hands it over; {@link #reported} or {@link #notReported} follows. */

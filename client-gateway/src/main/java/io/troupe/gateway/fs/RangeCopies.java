@@ -27,6 +27,7 @@ import java.util.concurrent.CompletionStage;
  */
 record RangeCopies(
     ClusterPort cluster,
+    boolean isRelaxed,
     Handles files,
     AttributeCalls attributes,
     Flush flush,
@@ -49,6 +50,7 @@ record RangeCopies(
       return CompletableFuture.completedFuture(Handles.none(from == null ? fromHandle : toHandle));
     }
     if (Math.min(length, from.content().sizeBytes() - fromOffset) < LEAST_BYTES
+        || isRelaxed // it would not know that it has changed something
         || cluster.view().protocol() < Protocol.DELEGATIONS) {
       return CompletableFuture.completedFuture(byCaller());
     }

@@ -1,6 +1,5 @@
 package io.troupe.gateway.fs;
 
-import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -41,7 +40,9 @@ record SharedContent(Holder holder, Handles files, AttributeCalls attributes, Fl
     return telling(handle, isAlone ? call.get() : looking(handle, call));
   }
 
-  /** For what changes content. */
+  /**
+   * For what changes content. That is done though the MRC does not hear of it: a close tells so.
+   */
   <T> CompletionStage<Result<T>> telling(long handle, CompletionStage<Result<T>> call) {
     OpenInode open = files.ofHandle(handle);
     if (open == null || !holder.areTaken()) {
@@ -51,8 +52,6 @@ record SharedContent(Holder holder, Handles files, AttributeCalls attributes, Fl
         done ->
             done instanceof Result.Failed<T> || holder.writesAlone(open.file().inode())
                 ? CompletableFuture.completedFuture(done)
-                : flush
-                    .of(open, Flushing.REPORT)
-                    .thenApply(told -> told instanceof Result.Failed<Done> f ? f.as() : done));
+                : flush.of(open, Flushing.REPORT).thenApply(told -> done));
   }
 }

@@ -2,6 +2,7 @@ package io.troupe.gateway.fs;
 
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.PartitionId;
@@ -25,6 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** See {@link Succession}. What an MRC does not hear of here ends by its own time. */
@@ -40,6 +42,7 @@ record TakeOver(
     ClientLocks locks)
     implements Succession {
   private static final int AT_ONCE = 256;
+  private static final int TRIES = 10;
 
   /** After that the locks of the dead one are gone anyway. */
   private static final Duration TELL_LIMIT = Duration.ofSeconds(10);
@@ -92,22 +95,46 @@ record TakeOver(
     }
   }
 
+  /** What is given up here is lost for good; each try has waited for the MRC. */
+  private static <T> CompletionStage<Result<T>> untilAnswered(
+      Supplier<CompletionStage<Result<T>>> question) {
+    return untilAnswered(question, TRIES);
+  }
+
+  private static <T> CompletionStage<Result<T>> untilAnswered(
+      Supplier<CompletionStage<Result<T>>> question, int tries) {
+    return question
+        .get()
+        .thenCompose(
+            answer ->
+                answer instanceof Result.Failed<T> f && f.errno() == Errno.EIO && tries > 1
+                    ? untilAnswered(question, tries - 1)
+                    : CompletableFuture.completedFuture(answer));
+  }
+
   private CompletionStage<?> report(Inherited file) {
     if (file.written().isEmpty()) {
       return CompletableFuture.completedFuture(Done.DONE);
     }
     Written w = file.written().get();
-    return mrc.<Attributes>once(
-        PartitionId.ofInode(volume, file.inode()),
-        r ->
-            new VolumeCommand.ReportSize(
-                file.inode(), w.truncateEpoch(), w.sizeBytes(), w.mtime(), false, r, true));
+    return untilAnswered(
+        () ->
+            mrc.<Attributes>once(
+                PartitionId.ofInode(volume, file.inode()),
+                r ->
+                    new VolumeCommand.ReportSize(
+                        file.inode(),
+                        w.truncateEpoch(),
+                        w.sizeBytes(),
+                        w.mtime(),
+                        false,
+                        r,
+                        true)));
   }
 
   /** Nobody has a copy any more of what was written and not synced: that is made up for. */
   private CompletionStage<?> open(Inherited file) {
-    return opener
-        .open(file.inode(), false)
+    return untilAnswered(() -> opener.open(file.inode(), false))
         .thenAccept(
             opened -> {
               if (opened instanceof Result.Ok<Opener.Opened>(Opener.Opened o)) {

@@ -171,7 +171,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     this.opener =
         new Opener(volume, cluster, mrc, this.clock, retry.timer(), content, flush, files, session);
     this.attributes = new AttributeCalls(volume, mrc, holder, files, content, flush);
-    this.copies = new RangeCopies(cluster, files, attributes, flush, retry.timer(), this.clock);
+    this.copies =
+        new RangeCopies(
+            cluster, mrc.isRelaxed(), files, attributes, flush, retry.timer(), this.clock);
     this.shared = new SharedContent(holder, files, attributes, flush);
     this.calls =
         new ContentCalls(files, content, flush, space, memory, attributes::clearPrivileges);

@@ -153,7 +153,9 @@ public final class Opener {
 
   /** Of a file that is open, or is not. */
   public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes) {
-    return truncates.ask(new FileId(volume, inode), sizeBytes).thenApply(r -> r.map(this::cut));
+    return truncates
+        .ask(new FileId(volume, inode), sizeBytes, Memo.ofCall())
+        .thenApply(r -> r.map(this::cut));
   }
 
   private Attributes cut(FileDescription d) {
@@ -244,7 +246,8 @@ public final class Opener {
   /** Both at a time: neither has to know of the other. */
   private CompletionStage<Result<Opened>> openAndTruncate(long inode, long since) {
     CompletionStage<Result<FileDescription>> open = openAtMrc(inode);
-    CompletionStage<Result<FileDescription>> cut = truncates.ask(new FileId(volume, inode), 0);
+    CompletionStage<Result<FileDescription>> cut =
+        truncates.ask(new FileId(volume, inode), 0, Memo.NONE);
     return open.thenCompose(
         result ->
             result instanceof Result.Ok<FileDescription>
@@ -277,7 +280,7 @@ public final class Opener {
   }
 
   private CompletionStage<Result<Opened>> truncateOpened(long inode, long since) {
-    return orClosed(inode, truncates.ask(new FileId(volume, inode), 0), since);
+    return orClosed(inode, truncates.ask(new FileId(volume, inode), 0, Memo.NONE), since);
   }
 
   private CompletionStage<Result<Opened>> orClosed(

@@ -8,6 +8,7 @@ import io.troupe.actors.volume.FileDescription;
 import io.troupe.gateway.content.OpenInode;
 import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.ports.MrcClock;
+import io.troupe.gateway.succession.Memo;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -19,22 +20,27 @@ import org.apache.pekko.actor.typed.ActorRef;
  * @param opens says for which session files are open
  */
 record Truncates(Mrc mrc, MrcClock clock, Handles handles, OpensAtMrc opens) {
-  CompletionStage<Result<FileDescription>> ask(FileId file, long sizeBytes) {
+  CompletionStage<Result<FileDescription>> ask(FileId file, long sizeBytes, Memo memo) {
     OpenInode open = handles.ofInode(file.inode());
     if (open == null) {
-      return ask(file, sizeBytes, Optional.empty(), 0);
+      return ask(file, sizeBytes, Optional.empty(), 0, memo);
     }
     long writtenBytes = open.content().truncateBegins();
-    return ask(file, sizeBytes, Optional.of(opens.session()), writtenBytes)
+    return ask(file, sizeBytes, Optional.of(opens.session()), writtenBytes, memo)
         .whenComplete((result, failure) -> open.content().truncateEnds());
   }
 
   private CompletionStage<Result<FileDescription>> ask(
-      FileId file, long sizeBytes, Optional<ActorRef<SessionEvent>> writer, long writtenBytes) {
+      FileId file,
+      long sizeBytes,
+      Optional<ActorRef<SessionEvent>> writer,
+      long writtenBytes,
+      Memo memo) {
     Instant asked = clock.ownInstant();
     CompletionStage<Result<FileDescription>> cut =
         mrc.once(
             file,
+            memo,
             (attempt, r) -> new FileCommand.Truncate(attempt, sizeBytes, writer, writtenBytes, r));
     return cut.thenApply(
         result -> {

@@ -41,6 +41,9 @@ public final class Mrc {
 
   private static final Duration COMMIT = Duration.ofSeconds(1);
 
+  /** MRCs forget what a change came to after twice that: not even a hard mount asks for longer. */
+  private static final Duration REMEMBERED = Duration.ofDays(1);
+
   private final ClusterPort cluster;
   private final Retry retry;
   private final Supplier<MetadataDurability> durability;
@@ -261,11 +264,17 @@ public final class Mrc {
   /** The same of a file. */
   public <T> CompletionStage<Result<T>> once(
       FileId file, BiFunction<Attempt, ActorRef<Result<T>>, FileCommand> command) {
+    return once(file, Memo.NONE, command);
+  }
+
+  /** The same, also where another process asks for it again. */
+  public <T> CompletionStage<Result<T>> once(
+      FileId file, Memo memo, BiFunction<Attempt, ActorRef<Result<T>>, FileCommand> command) {
     Optional<HeldChange> held = holder.get().map(h -> new HeldChange(h, file.partition()));
     CompletionStage<Result<T>> answer =
         named(
             file.partition(),
-            Memo.NONE,
+            memo,
             held,
             attempt ->
                 cluster.askFile(
@@ -330,6 +339,10 @@ public final class Mrc {
     return retry
         .whileUnanswered(
             () -> {
+              if (retry.timer().nanos() - begun > REMEMBERED.toNanos()) {
+                return CompletableFuture.completedFuture(
+                    Result.<T>failed(Errno.EIO, "no MRC has answered for a day"));
+              }
               Optional<ServingVolumes.Serving> known =
                   asked.get() ? Optional.empty() : serving.last(partition);
               return known.isPresent()

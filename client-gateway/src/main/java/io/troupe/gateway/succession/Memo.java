@@ -1,6 +1,7 @@
 package io.troupe.gateway.succession;
 
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * Where one request notes by which name it asks, before it does: if it comes again, to another
@@ -19,6 +20,11 @@ public interface Memo {
   /** To be asked before the call returns. */
   static Memo ofCall() {
     return OF_CALL.orElse(NONE);
+  }
+
+  /** Makes a call with this one. */
+  default <T> T during(Supplier<T> call) {
+    return ScopedValue.where(OF_CALL, this).call(call::get);
   }
 
   /** What an earlier process has noted for the same request. */

@@ -24,6 +24,7 @@ final class Backlog {
   private static final int MOST = 1_000_000;
 
   private final Source source;
+  private final String root;
   private final List<Deque<Notice>> queues = new ArrayList<>();
 
   /** Numbers of the first of each queue. */
@@ -38,7 +39,8 @@ final class Backlog {
    * @param cursor empty for what comes from now on
    * @throws FsException EINVAL where it is none of this volume
    */
-  Backlog(Source source, Optional<String> cursor) {
+  Backlog(Source source, long root, Optional<String> cursor) {
+    this.root = Long.toUnsignedString(root, Character.MAX_RADIX);
     this.source = source;
     this.told = new long[source.partitions()];
     Arrays.stream(told).forEach(none -> queues.add(new ArrayDeque<>()));
@@ -47,20 +49,21 @@ final class Backlog {
 
   private void parse(String cursor) {
     String[] parts = cursor.split("-", -1);
-    if (parts.length != told.length + 1
+    if (parts.length != told.length + 2
         || !parts[0].equals(source.name())
-        || !Arrays.stream(parts).skip(1).allMatch(p -> p.matches("[1-9a-z][0-9a-z]{0,11}"))) {
+        || !Arrays.stream(parts).skip(2).allMatch(p -> p.matches("[1-9a-z][0-9a-z]{0,11}"))) {
       throw new FsException(
           Errno.EINVAL,
           cursor + " is no cursor of this volume; take one that a watch of it has told, or none");
     }
-    Arrays.setAll(told, p -> Long.parseLong(parts[p + 1], Character.MAX_RADIX));
+    Arrays.setAll(told, p -> Long.parseLong(parts[p + 2], Character.MAX_RADIX));
+    hasGap = !parts[1].equals(root); // another directory has its path by now
   }
 
   String cursor() {
     return Arrays.stream(told)
         .mapToObj(n -> Long.toString(n, Character.MAX_RADIX))
-        .collect(Collectors.joining("-", source.name() + "-", ""));
+        .collect(Collectors.joining("-", source.name() + "-" + root + "-", ""));
   }
 
   /** How many each partition has. */

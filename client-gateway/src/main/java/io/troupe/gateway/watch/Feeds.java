@@ -11,6 +11,7 @@ import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** The notices of a volume's partitions. */
@@ -36,8 +37,15 @@ public record Feeds(VolumeId volume, ClusterPort cluster, Mrc mrc) implements So
 
   @Override
   public CompletionStage<Result<Notices>> notices(int partition, long from, boolean waits) {
-    return mrc.ask(
-        new PartitionId(volume, partition), r -> new VolumeCommand.Watch(from, waits, r));
+    PartitionId id = new PartitionId(volume, partition);
+    CompletionStage<Result<Notices>> first =
+        cluster.askVolume(id, r -> new VolumeCommand.Watch(from, waits, r));
+    // An attempt may be set to take less time than the Volume waits.
+    return first.thenCompose(
+        answer ->
+            answer instanceof Result.Failed<Notices> f && f.errno() == Errno.EAGAIN
+                ? mrc.ask(id, r -> new VolumeCommand.Watch(from, false, r))
+                : CompletableFuture.completedFuture(answer));
   }
 
   @Override

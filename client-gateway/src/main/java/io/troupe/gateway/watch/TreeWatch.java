@@ -1,6 +1,7 @@
 package io.troupe.gateway.watch;
 
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.FileTime;
@@ -31,10 +32,14 @@ public final class TreeWatch {
   /** Where there are several partitions, and none had anything. */
   private static final Duration PAUSE = Duration.ofMillis(100);
 
+  /** More than those of MRCs are, for the sake of leases. */
+  private static final Duration CLOCKS_APART = Duration.ofMillis(500);
+
   private final Source source;
   private final long root;
   private Backlog backlog;
   private WatchedTree tree;
+  private boolean isGone;
 
   /**
    * Begins to watch.
@@ -44,7 +49,7 @@ public final class TreeWatch {
   public TreeWatch(Source source, long root, Optional<String> cursor) {
     this.source = source;
     this.root = root;
-    this.backlog = new Backlog(source, cursor);
+    this.backlog = new Backlog(source, root, cursor);
     this.tree = new WatchedTree(root);
     begin();
   }
@@ -63,6 +68,9 @@ public final class TreeWatch {
 
   /** The next changes, in order; none where nothing has happened for a moment. */
   public List<FileChange> next() throws InterruptedException {
+    if (isGone) {
+      throw new FsException(Errno.ENOENT, "the directory that was watched is removed");
+    }
     backlog.fetch(Arrays.stream(backlog.sizes()).sum() == 0);
     int[] ripe = backlog.sizes();
     if (ripe.length > 1 && Arrays.stream(ripe).sum() == 0) {
@@ -75,8 +83,12 @@ public final class TreeWatch {
       int partition = nextPartition();
       ripe[partition] -= tell(partition, changes);
     }
-    if (backlog.hasGap() && changes.isEmpty()) {
-      backlog = new Backlog(source, Optional.empty());
+    if (isGone) {
+      changes.add(
+          new FileChange(
+              FileChange.Kind.DELETED, "", Optional.empty(), root, Instant.now(), cursor()));
+    } else if (backlog.hasGap() && changes.isEmpty()) {
+      backlog = new Backlog(source, root, Optional.empty());
       tree = new WatchedTree(root);
       begin();
       changes.add(
@@ -86,15 +98,33 @@ public final class TreeWatch {
     return changes;
   }
 
-  /** What is about something unknown waits while others may make that known. */
+  /**
+   * That of the oldest notice, unless one that clocks may have put behind it makes known what it is
+   * about.
+   */
   private int nextPartition() {
-    Comparator<Notice> order =
-        Comparator.<Notice, Boolean>comparing(n -> !isKnown(n)).thenComparing(Notice::time);
-    return IntStream.range(0, backlog.sizes().length)
-        .filter(p -> backlog.first(p).isPresent())
-        .boxed()
-        .min(Comparator.comparing(p -> backlog.first(p).orElseThrow(), order))
-        .orElseThrow();
+    List<Integer> waiting =
+        IntStream.range(0, backlog.sizes().length)
+            .filter(p -> backlog.first(p).isPresent())
+            .boxed()
+            .sorted(Comparator.comparing(p -> first(p).time()))
+            .toList();
+    Notice oldest = first(waiting.getFirst());
+    Instant same = oldest.time().toInstant().plus(CLOCKS_APART);
+    return waiting.stream()
+        .filter(
+            p ->
+                !isKnown(oldest)
+                    && first(p) instanceof Notice.Entry e
+                    && e.from() == 0
+                    && isKnown(e)
+                    && e.time().toInstant().isBefore(same))
+        .findFirst()
+        .orElse(waiting.getFirst());
+  }
+
+  private Notice first(int partition) {
+    return backlog.first(partition).orElseThrow();
   }
 
   private boolean isKnown(Notice notice) {
@@ -122,6 +152,12 @@ public final class TreeWatch {
                             && l.time().equals(e.time()))
                 .map(n -> (Notice.Entry) backlog.take(partition));
         entry(e, left).ifPresent(changes::add);
+        if (e.from() == root
+            && source.list(root, 0).toCompletableFuture().join()
+                instanceof Result.Failed<DirectoryPage> f
+            && f.errno() == Errno.ENOENT) {
+          isGone = true;
+        }
         return left.isPresent() ? 2 : 1;
       }
       case Notice.Content c ->
@@ -187,8 +223,11 @@ public final class TreeWatch {
     for (List<Long> level = List.of(top); !level.isEmpty(); ) {
       Map<Long, Map<Name, Long>> listed = new LinkedHashMap<>();
       Set<Long> files = new HashSet<>();
+      int found = 0;
       for (long inode : level) {
         list(inode, files).ifPresent(names -> listed.put(inode, names));
+        found += listed.getOrDefault(inode, Map.of()).size();
+        WatchedTree.bound(found);
       }
       backlog.fetch(false);
       Set<Long> below = new LinkedHashSet<>();

@@ -31,6 +31,14 @@ final class WatchedTree {
     this.root = root;
   }
 
+  static void bound(int files) {
+    if (files >= MOST) {
+      throw new FsException(
+          Errno.E2BIG,
+          "more than " + MOST + " files cannot be watched at once; watch a directory further down");
+    }
+  }
+
   boolean hasDirectory(long inode) {
     return directories.containsKey(inode);
   }
@@ -53,13 +61,7 @@ final class WatchedTree {
     Map<Name, Long> names = Objects.requireNonNull(directories.get(directory));
     Long before = inode == 0 ? names.remove(name) : names.put(name, inode);
     if (inode != 0) {
-      if (places.size() >= MOST) {
-        throw new FsException(
-            Errno.E2BIG,
-            "more than "
-                + MOST
-                + " files cannot be watched at once; watch a directory further down");
-      }
+      bound(places.size());
       places.computeIfAbsent(inode, i -> new ArrayList<>(1)).add(new Place(directory, name));
     }
     if (before != null) {

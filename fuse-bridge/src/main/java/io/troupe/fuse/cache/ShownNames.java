@@ -1,7 +1,6 @@
 package io.troupe.fuse.cache;
 
 import io.troupe.actors.delegation.Subjects;
-import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.fuse.protocol.InvalEntryOut;
 import io.troupe.fuse.protocol.Validity;
@@ -15,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 
 /**
@@ -32,7 +30,7 @@ public final class ShownNames {
   /** More than there are delegations: names of renames that failed are among them. */
   private static final int MANY = 1 << 17;
 
-  private record Shown(long directory, Name name, long untilNanos) {}
+  private record Shown(long directory, Name name, long inode, long untilNanos) {}
 
   private final Delegations delegations;
   private final Notifier notifier;
@@ -59,7 +57,7 @@ public final class ShownNames {
     long nanos = Math.min(longest.toNanos(), delegations.validNanos(directory, name, inode));
     return nanos > 0
             && !isBusy(directory)
-            && note(directory, name, nanos)
+            && note(directory, name, inode, nanos)
             && delegations.validNanos(directory, name, inode) > 0
         ? Validity.ofNanos(nanos)
         : Validity.NONE;
@@ -70,7 +68,7 @@ public final class ShownNames {
   }
 
   /** False where another name is the same subject. */
-  private synchronized boolean note(long directory, Name name, long nanos) {
+  private synchronized boolean note(long directory, Name name, long inode, long nanos) {
     long now = System.nanoTime();
     long subject = Subjects.ofName(directory, name);
     Shown before = shown.get(subject);
@@ -84,35 +82,32 @@ public final class ShownNames {
       shown.values().removeIf(s -> s.untilNanos() - now < 0);
     }
     shown.put(
-        subject, new Shown(directory, name, now + Math.max(left, nanos + KernelCache.SLACK_NANOS)));
+        subject,
+        new Shown(directory, name, inode, now + Math.max(left, nanos + KernelCache.SLACK_NANOS)));
     return true;
   }
 
-  private synchronized long leftNanos(long directory, Name name) {
-    Shown s = shown.get(Subjects.ofName(directory, name));
-    return s == null ? 0 : Math.max(0, s.untilNanos() - System.nanoTime());
+  private synchronized Optional<Shown> valid(long directory, Name name) {
+    return Optional.ofNullable(shown.get(Subjects.ofName(directory, name)))
+        .filter(s -> s.untilNanos() - System.nanoTime() > 0);
   }
 
   /**
    * Before a rename: the kernel keeps the new name for as long as it would have kept the old.
    *
-   * @return to be told where the name leads, as far as that is known, before a success is answered
+   * @return to be run before a success is answered
    */
-  public Consumer<Optional<Attributes>> moves(
-      long directory, Name name, long newDirectory, Name newName) {
-    long left = leftNanos(directory, name) - KernelCache.SLACK_NANOS / 2;
-    if (left <= 0) {
-      return moved -> {};
+  public Runnable moves(long directory, Name name, long newDirectory, Name newName) {
+    Optional<Shown> old = valid(directory, name);
+    if (old.isEmpty()) {
+      return () -> {};
     }
-    long until = System.nanoTime() + left;
-    boolean isNoted = note(newDirectory, newName, left);
-    return moved -> {
-      long still = until - System.nanoTime();
-      if (still > 0
-          && !(isNoted
-              && moved
-                  .filter(a -> delegations.validNanos(newDirectory, newName, a.inode()) >= still)
-                  .isPresent())) {
+    long inode = old.get().inode();
+    long until = old.get().untilNanos() - KernelCache.SLACK_NANOS / 2;
+    boolean isNoted = note(newDirectory, newName, inode, until - System.nanoTime());
+    return () -> {
+      long left = until - System.nanoTime();
+      if (left > 0 && !(isNoted && delegations.validNanos(newDirectory, newName, inode) >= left)) {
         var unused = notifier.name(newDirectory, newName, InvalEntryOut.EXPIRE_ONLY);
       }
     };

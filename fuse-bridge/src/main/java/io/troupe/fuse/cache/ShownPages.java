@@ -101,7 +101,8 @@ public final class ShownPages {
             });
   }
 
-  synchronized List<Long> inodes(LongPredicate which) {
+  /** Of those that are open. */
+  public synchronized List<Long> inodes(LongPredicate which) {
     return files.keySet().stream().filter(which::test).toList();
   }
 

@@ -1,8 +1,11 @@
 package io.troupe.fuse.estate;
 
+import io.troupe.actors.id.FileId;
 import io.troupe.fuse.libc.Children;
 import io.troupe.fuse.mount.Connection;
 import io.troupe.fuse.mount.MountException;
+import io.troupe.fuse.transport.DeviceChannel;
+import io.troupe.fuse.transport.Notifier;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -63,9 +66,14 @@ public record Inheritance(Estate estate, int memory, List<Integer> channels) {
     }
   }
 
-  /** Whether the mount is still in its place; it is not asked anything. */
+  /** Whether the mount is still there, if only for who has files open; it is not asked anything. */
   public boolean isMounted() throws IOException {
-    return new Connection(estate.mount().device()).isMountedOn(estate.mount().directory());
+    if (channels.isEmpty()) {
+      return new Connection(estate.mount().device()).isMountedOn(estate.mount().directory());
+    }
+    Notifier kernel = new Notifier();
+    kernel.begin(DeviceChannel.of(channels.getFirst()));
+    return kernel.attributes(FileId.ROOT_INODE);
   }
 
   List<Integer> descriptors() {

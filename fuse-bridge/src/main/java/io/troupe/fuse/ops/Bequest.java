@@ -9,6 +9,8 @@ import io.troupe.fuse.estate.NotedHandles;
 import io.troupe.fuse.estate.NotedRequests;
 import io.troupe.fuse.estate.Server;
 import io.troupe.fuse.protocol.Opcode;
+import io.troupe.fuse.protocol.OpenIn;
+import io.troupe.fuse.protocol.SetAttrIn;
 import io.troupe.fuse.protocol.WriteIn;
 import io.troupe.fuse.transport.Request;
 import io.troupe.gateway.fs.InodeFileSystem;
@@ -88,6 +90,8 @@ final class Bequest {
           Opcode.SETXATTR,
           Opcode.REMOVEXATTR ->
           true;
+      case Opcode.OPEN -> OpenIn.truncates(OpenIn.flags(r.memory(), r.body()));
+      case Opcode.SETATTR -> (SetAttrIn.valid(r.memory(), r.body()) & SetAttrIn.SIZE) != 0;
       case Opcode.WRITE -> WriteIn.appends(r.memory(), r.body());
       default -> false;
     };

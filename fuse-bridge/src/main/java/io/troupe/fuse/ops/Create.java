@@ -7,6 +7,7 @@ import io.troupe.fuse.protocol.CreateIn;
 import io.troupe.fuse.protocol.OpenIn;
 import io.troupe.fuse.transport.Request;
 import io.troupe.gateway.fs.OpenedFile;
+import io.troupe.gateway.succession.Memo;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -45,7 +46,9 @@ final class Create implements Operation {
       opened = opened.thenCompose(file -> unlessOfAnother(file, caller));
     }
     if (truncates) {
-      opened = opened.thenCompose(this::truncated);
+      opened =
+          opened.thenCompose(
+              file -> Memo.NONE.during(() -> truncated(file))); // the create has its memo
     }
     // A file that is new has the mode that its maker wants, privileges included.
     if (truncates

@@ -5,6 +5,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.locks.LockOwner;
 import io.troupe.fuse.protocol.HandleIn;
 import io.troupe.fuse.transport.Request;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** FLUSH: close(2) of a descriptor; answered when what was written is durable. */
@@ -21,7 +22,11 @@ final class Flush implements Operation {
     LockOwner owner = new LockOwner(0, HandleIn.lockOwner(r.memory(), r.body()), false);
     CompletionStage<Result<Done>> flushed =
         session.fs().flush(HandleIn.handle(r.memory(), r.body()));
-    CompletionStage<Void> dropped = session.pageDrops().dropped(inode);
+    // Where reads wait for that themselves no request's memory is to.
+    CompletionStage<Void> dropped =
+        session.kernel().isCoherent()
+            ? CompletableFuture.completedFuture(null)
+            : session.pageDrops().dropped(inode);
     // Who gets the lock next finds what was written under it.
     r.answer(
         flushed

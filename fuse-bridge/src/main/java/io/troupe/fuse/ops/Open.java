@@ -6,6 +6,7 @@ import io.troupe.fuse.protocol.OpenIn;
 import io.troupe.fuse.protocol.OpenOut;
 import io.troupe.fuse.transport.Request;
 import io.troupe.gateway.fs.OpenedFile;
+import io.troupe.gateway.succession.Memo;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -31,7 +32,8 @@ final class Open implements Operation {
             ? opening.asItIsNow(held.get())
             : session.fs().open(r.nodeId(), false).thenCompose(file -> unlessStale(file, thread));
     if (truncates) {
-      opened = opened.thenCompose(this::truncated);
+      Memo memo = Memo.ofCall();
+      opened = opened.thenCompose(file -> memo.during(() -> truncated(file)));
     }
     if (truncates && OpenIn.killsPrivileges(r.memory(), r.body())) {
       Stranger caller = Stranger.of(r);

@@ -3,6 +3,7 @@ package io.troupe.fuse.ops;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.PartitionId;
 import io.troupe.fuse.estate.Estate;
 import io.troupe.fuse.estate.NotedHandles;
 import io.troupe.fuse.protocol.InitIn;
@@ -17,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -53,8 +55,8 @@ public final class Operations implements Handler {
     table[Opcode.LOOKUP] = new Lookup(session);
     table[Opcode.FORGET] = new Forget(session);
     table[Opcode.BATCH_FORGET] = new BatchForget(session);
-    table[Opcode.GETATTR] = new GetAttr(session, Replies.attributes(session));
-    table[Opcode.STATX] = new GetAttr(session, Replies.statx(session));
+    table[Opcode.GETATTR] = new GetAttr(session, Replies.Form.STAT);
+    table[Opcode.STATX] = new GetAttr(session, Replies.Form.STATX);
     table[Opcode.SETATTR] = new SetAttr(session);
     table[Opcode.ACCESS] = new Access();
     table[Opcode.STATFS] = new StatFs(session);
@@ -138,6 +140,11 @@ public final class Operations implements Handler {
    * Has the kernel send again what that process has read and not answered; false where it does not.
    */
   public boolean resend() {
+    // With that the terms begin, and the kernel drops the pages that the dead one has given it.
+    session.kernel().pages().inodes(any -> true).stream()
+        .collect(Collectors.toMap(PartitionId::numberOf, inode -> inode, (one, other) -> one))
+        .values()
+        .forEach(session.fs()::getAttributes);
     return session.notifier().resend();
   }
 

@@ -10,7 +10,6 @@ import io.troupe.fuse.protocol.RenameIn;
 import io.troupe.fuse.transport.Request;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 
 /** RENAME: without flags. */
 final class Rename implements Operation {
@@ -33,11 +32,11 @@ final class Rename implements Operation {
     Optional<Attributes> moved = removing.target(r.nodeId(), name);
     Optional<Attributes> there = removing.target(newParent, newName);
     ShownNames shown = session.kernel().names();
-    Consumer<Optional<Attributes>> forth = shown.moves(r.nodeId(), name, newParent, newName);
-    Consumer<Optional<Attributes>> back =
+    Runnable forth = shown.moves(r.nodeId(), name, newParent, newName);
+    Runnable back =
         mode == RenameMode.EXCHANGE
             ? shown.moves(newParent, newName, r.nodeId(), name)
-            : replaced -> shown.gone(r.nodeId(), name);
+            : () -> shown.gone(r.nodeId(), name);
     CompletionStage<Result<Done>> renamed =
         removing.inDirectory(
             r.nodeId(), session.fs().rename(r.nodeId(), name, newParent, newName, mode));
@@ -46,8 +45,8 @@ final class Rename implements Operation {
         (request, done) -> {
           // The kernel does not ask for what it has renamed itself.
           moved.ifPresent(a -> session.names().given(newParent, newName, a));
-          forth.accept(moved);
-          back.accept(there);
+          forth.run();
+          back.run();
           if (mode == RenameMode.EXCHANGE) {
             there.ifPresent(a -> session.names().given(request.nodeId(), name, a));
           } else if (moved.isPresent() && there.isPresent()) {

@@ -16,6 +16,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.Supplier;
 
 /** The replies that several operations give. */
 final class Replies {
@@ -64,32 +65,48 @@ final class Replies {
         : session.kernel().attributes().give(a, isNamed);
   }
 
-  static Answer<Attributes> attributes(Session session) {
-    return attributes(session, AttrOut::write, AttrOut.BYTES);
-  }
-
-  /** The same, and when the inode was made. */
-  static Answer<Attributes> statx(Session session) {
-    return attributes(session, StatxOut::write, StatxOut.BYTES);
-  }
-
-  private interface Layout {
+  interface Layout {
     void write(MemorySegment s, long at, Attributes a, long allocatedBytes, Validity validity);
   }
 
-  private static Answer<Attributes> attributes(Session session, Layout layout, int bytes) {
+  /** In which the kernel asks for attributes. */
+  record Form(Layout layout, int bytes) {
+    static final Form STAT = new Form(AttrOut::write, AttrOut.BYTES);
+
+    /** Tells when the inode was made, too. */
+    static final Form STATX = new Form(StatxOut::write, StatxOut.BYTES);
+  }
+
+  static Answer<Attributes> attributes(Session session, Form form) {
     return (r, found) -> {
-      Attributes a = session.accessTimes().toldOf(found);
-      session.attributes().given(a);
-      OptionalLong taken = session.spaceTaken().known(a);
-      layout.write(
+      write(
+          session,
+          form,
           r.memory(),
           Request.REPLY_BODY,
-          a,
-          taken.orElse(a.sizeBytes()),
-          taken.isPresent() ? validity(session, r, found, false) : Validity.NONE);
-      r.reply(bytes);
+          found,
+          () -> validity(session, r, found, false));
+      r.reply(form.bytes());
     };
+  }
+
+  static void write(
+      Session session,
+      Form form,
+      MemorySegment m,
+      long at,
+      Attributes found,
+      Supplier<Validity> validity) {
+    Attributes a = session.accessTimes().toldOf(found);
+    session.attributes().given(a);
+    OptionalLong taken = session.spaceTaken().known(a);
+    form.layout()
+        .write(
+            m,
+            at,
+            a,
+            taken.orElse(a.sizeBytes()),
+            taken.isPresent() ? validity.get() : Validity.NONE);
   }
 
   static void bytes(Request r, byte[] bytes) {

@@ -8,6 +8,7 @@ import io.troupe.actors.volume.AttributeChange;
 import io.troupe.fuse.protocol.SetAttrIn;
 import io.troupe.fuse.transport.Answer;
 import io.troupe.fuse.transport.Request;
+import io.troupe.gateway.succession.Memo;
 import java.lang.foreign.MemorySegment;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -31,7 +32,7 @@ final class SetAttr implements Operation {
 
   SetAttr(Session session) {
     this.session = session;
-    attributes = Replies.attributes(session);
+    attributes = Replies.attributes(session, Replies.Form.STAT);
   }
 
   @Override
@@ -94,6 +95,7 @@ final class SetAttr implements Operation {
     if (byHandle) {
       return session.fs().truncate(inode, size);
     }
+    Memo memo = Memo.ofCall();
     return session
         .fs()
         .getAttributes(inode)
@@ -101,7 +103,7 @@ final class SetAttr implements Operation {
             found ->
                 found instanceof Result.Ok<Attributes>(Attributes a) && session.isStale(a, thread)
                     ? CompletableFuture.completedFuture(Result.failed(Errno.ESTALE))
-                    : session.fs().truncate(inode, size));
+                    : memo.during(() -> session.fs().truncate(inode, size)));
   }
 
   private CompletionStage<Result<Attributes>> then(

@@ -5,6 +5,7 @@ import io.troupe.fuse.libc.CallState;
 import io.troupe.fuse.protocol.ReplyHeader;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.util.function.ObjLongConsumer;
 
 /**
  * The reply that is still to be given to a request whose memory is in use for others: that of a
@@ -15,19 +16,26 @@ import java.lang.foreign.MemorySegment;
 public record Later(Channel channel, long unique) {
   /** False if nobody waits for it any more. */
   public boolean done() {
-    return reply(0);
+    return reply(0, 0, (m, at) -> {});
+  }
+
+  /** Success, with a body that is written to where it is told. */
+  public void reply(int bodyBytes, ObjLongConsumer<MemorySegment> body) {
+    boolean unused = reply(0, bodyBytes, body);
   }
 
   public void fail(Errno errno) {
-    boolean unused = reply(-errno.code());
+    boolean unused = reply(-errno.code(), 0, (m, at) -> {});
   }
 
-  private boolean reply(int error) {
+  private boolean reply(int error, int bodyBytes, ObjLongConsumer<MemorySegment> body) {
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment m = arena.allocate(ReplyHeader.BYTES, Long.BYTES);
-      ReplyHeader.write(m, 0, ReplyHeader.BYTES, error, unique);
+      int bytes = ReplyHeader.BYTES + bodyBytes;
+      MemorySegment m = arena.allocate(bytes, Long.BYTES);
+      ReplyHeader.write(m, 0, bytes, error, unique);
+      body.accept(m, ReplyHeader.BYTES);
       CallState state = CallState.in(arena.allocate(CallState.BYTES, Long.BYTES));
-      return channel.send(m.address(), ReplyHeader.BYTES, state) == 0;
+      return channel.send(m.address(), bytes, state) == 0;
     }
   }
 }

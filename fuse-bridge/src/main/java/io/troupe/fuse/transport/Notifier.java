@@ -28,8 +28,6 @@ public final class Notifier {
   /** One may wait for each request that is under way; beyond so many they take turns. */
   private static final int THREADS = 128;
 
-  private static final int ENOENT = 2;
-
   /** FUSE_NOTIFY_RESEND */
   private static final int RESEND = 7;
 
@@ -70,7 +68,7 @@ public final class Notifier {
             InvalInodeOut.CODE,
             InvalInodeOut.BYTES,
             (m, at) -> InvalInodeOut.writeAttributesOnly(m, at, inode))
-        != -ENOENT;
+        == 0;
   }
 
   /**

@@ -62,8 +62,6 @@ public final class Request {
   private static final int ENODEV = 19;
   private static final int ENOTCONN = 107;
 
-  private static final Runnable NOTHING = () -> {};
-
   private static final int WITH_READER = 0;
   private static final int READER_LEFT = 1;
   private static final int ANSWERED = 2;
@@ -81,7 +79,7 @@ public final class Request {
   private long unique;
   private long nodeId;
   private IntConsumer staleTold = thread -> {};
-  private Runnable whenReplied = NOTHING;
+  private Runnable whenReplied = Request::nothing;
   private boolean replied;
   private boolean handedOver;
 
@@ -201,7 +199,10 @@ public final class Request {
   /** The kernel waits for no reply to this one, or not for one of this request. */
   public void noReply() {
     replied = true;
+    whenReplied.run();
   }
+
+  private static void nothing() {}
 
   /**
    * Replies when the stage completes: with the answer to its value, or with its failure. The last
@@ -303,7 +304,7 @@ public final class Request {
     opcode = RequestHeader.opcode(memory, START);
     unique = RequestHeader.unique(memory, START);
     nodeId = RequestHeader.nodeId(memory, START);
-    whenReplied = NOTHING;
+    whenReplied = Request::nothing;
     replied = false;
     handedOver = false;
     phase.setPlain(WITH_READER);

@@ -175,7 +175,7 @@ public final class Coordinator {
                     conclude(
                         id,
                         stake,
-                        holder,
+                        0, // its client may have given up, and read what is about to change
                         open,
                         done,
                         next.compareTo(LONGEST_PAUSE) < 0 ? next : LONGEST_PAUSE));

@@ -39,14 +39,16 @@ public final class Participant {
     this.released = released;
   }
 
-  public void prepare(TransactionId id, List<Share> shares, Consumer<Result<Vote>> answer) {
+  public void prepare(
+      TransactionId id, List<Share> shares, long holder, Consumer<Result<Vote>> answer) {
     if (shares.stream().anyMatch(Participant::grows) && !local.hasRoom()) {
       // Its coordinator, which has room, does not look here.
       answer.accept(Result.failed(Errno.ENOSPC, "the MRC's disk is full"));
       return;
     }
     long ticket = local.random();
-    local.change(n -> n.prepare(id, shares, ticket), answer);
+    local.change(
+        new Author(holder, Author.Waits.FOR_ANY), n -> n.prepare(id, shares, ticket), answer);
   }
 
   private static boolean grows(Share share) {

@@ -23,7 +23,12 @@ public interface Peers {
 
   void climb(TransactionId id, long directory, long lookedFor, Consumer<Result<Climbed>> answer);
 
-  void prepare(int partition, TransactionId id, List<Share> shares, Consumer<Result<Vote>> answer);
+  void prepare(
+      int partition,
+      TransactionId id,
+      List<Share> shares,
+      long holder,
+      Consumer<Result<Vote>> answer);
 
   void conclude(
       int partition,

@@ -134,7 +134,7 @@ final class Trial {
   private void prepare(int partition, List<Share> shares) {
     if (!over) {
       boolean last = tickets.size() == promised.size() - 1;
-      peers.prepare(partition, id, shares, vote -> voted(partition, shares, last, vote));
+      peers.prepare(partition, id, shares, holder, vote -> voted(partition, shares, last, vote));
     }
   }
 

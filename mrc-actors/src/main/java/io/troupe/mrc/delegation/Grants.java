@@ -357,7 +357,7 @@ public final class Grants {
 
   private List<OpenRecall> underWay(Author author) {
     return author.waits() == Author.Waits.FOR_ANY
-        ? holdings.recalls().stream().filter(r -> r.matters).toList()
+        ? holdings.recalls().stream().filter(r -> r.isOutdated).toList()
         : List.of();
   }
 
@@ -376,7 +376,7 @@ public final class Grants {
         (h, some) -> takeBack(h, Recall.Cause.CHANGED, some.stream().distinct().toList()));
     List<OpenRecall> all = new ArrayList<>();
     for (OpenRecall r : holdings.recalls(subjects)) {
-      r.matters = true;
+      r.isOutdated = true;
       if (r.recall.number() - before > 0 || rules.contains(Rule.WAIT_FOR_EARLIER_RECALLS)) {
         all.add(r);
       }

@@ -95,7 +95,7 @@ final class Holdings {
     }
     Set<OpenRecall> found = recalls(subjects);
     subjects.forEach(s -> found.addAll(byTelling.getOrDefault(s, List.of())));
-    return found.stream().filter(r -> r.matters && !r.isHeard).toList();
+    return found.stream().filter(r -> r.matters() && !r.isHeard).toList();
   }
 
   Set<OpenRecall> recalls() {

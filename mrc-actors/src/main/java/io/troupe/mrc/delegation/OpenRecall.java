@@ -19,14 +19,19 @@ final class OpenRecall {
 
   boolean isHeard;
 
-  /** False while all that its holder may still show is true. */
-  boolean matters;
+  /** What its holder may still show is not so any more. */
+  boolean isOutdated;
 
   OpenRecall(Holder holder, Recall recall, long tick) {
     this.holder = holder;
     this.recall = recall;
     this.tick = tick;
-    this.matters = recall.cause() != Recall.Cause.ROOM || !recall.alone().isEmpty();
+    this.isOutdated = recall.cause() == Recall.Cause.CHANGED || recall.cause() == Recall.Cause.ALL;
+  }
+
+  /** Whether its holder knows other things than the records. */
+  boolean matters() {
+    return isOutdated || !recall.alone().isEmpty();
   }
 
   List<Long> concerned() {

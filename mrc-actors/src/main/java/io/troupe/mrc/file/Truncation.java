@@ -41,7 +41,12 @@ record Truncation(FileId file, Entities entities, Duration timeout) {
    * OSD perhaps.
    */
   CompletionStage<Result<FileDescription>> begin(FileCommand.Truncate t) {
-    return describe()
+    long holder = t.attempt().holder(); // who writes to it alone goes on so
+    return this.<FileDescription>askVolume(
+            r ->
+                holder == 0
+                    ? new VolumeCommand.Describe(file.inode(), r)
+                    : new VolumeCommand.Held(holder, new VolumeCommand.Describe(file.inode(), r)))
         .thenCompose(this::ifAllAnswer)
         .thenCompose(
             found ->

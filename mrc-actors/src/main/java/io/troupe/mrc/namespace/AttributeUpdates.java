@@ -48,7 +48,7 @@ record AttributeUpdates(TreeChange tree, FileTime now) {
         change.newFileReplicas() == 0
             ? changed
             : changed.withNewFileReplicas(change.newFileReplicas()));
-    if (!next.ctime().equals(a.ctime())) { // else it was only read
+    if (change.ctime().isEmpty()) { // else it was only read
       tree.effects().status(inode);
     }
     return Result.ok(next);

@@ -16,8 +16,8 @@ final class Effects {
   /** Made when the operation has ended, and all its inodes are there. */
   private final List<BiFunction<Tree, FileTime, Notice>> notices = new ArrayList<>();
 
-  void inode(long inode) {
-    subjects.add(inode);
+  void subject(long subject) {
+    subjects.add(subject);
   }
 
   void entry(long directory, Name name, long from, long to) {

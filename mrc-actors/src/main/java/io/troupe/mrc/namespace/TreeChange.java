@@ -2,6 +2,7 @@ package io.troupe.mrc.namespace;
 
 import io.troupe.actors.across.Share;
 import io.troupe.actors.across.TransactionId;
+import io.troupe.actors.delegation.Subjects;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.PartitionId;
@@ -31,7 +32,7 @@ final class TreeChange extends Tree {
   }
 
   void put(InodeRecord r) {
-    effects.inode(r.attributes().inode());
+    effects.subject(r.attributes().inode());
     putUnseen(r);
   }
 
@@ -101,7 +102,7 @@ final class TreeChange extends Tree {
       removeXattr(inode, name);
     }
     overlay.delete(Table.INODE, keys.inode(inode));
-    effects.inode(inode);
+    effects.subject(inode);
   }
 
   void markOrphan(long inode) {
@@ -154,7 +155,16 @@ final class TreeChange extends Tree {
     return seen.size() < max ? Optional.empty() : Optional.of(seen.getLast());
   }
 
+  /** Who knows it by a delegation has to ask, and waits as all others do. */
   void hold(Share share, TransactionId id) {
+    switch (share) {
+      case Share.Entry e -> effects.subject(Subjects.ofName(e.directory(), e.name()));
+      case Share.Make m -> {}
+      case Share.Link l -> effects.subject(l.inode());
+      case Share.Unlink u -> effects.subject(u.inode());
+      case Share.RemoveDirectory d -> effects.subject(d.inode());
+      case Share.Move m -> effects.subject(m.inode());
+    }
     // The value is the transaction as keys have it.
     holdOf(share).ifPresent(key -> overlay.put(Table.HOLD, key, keys.transaction(partition, id)));
   }

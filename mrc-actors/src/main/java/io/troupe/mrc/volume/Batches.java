@@ -21,6 +21,7 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -140,6 +141,11 @@ final class Batches {
   /** From the next batch on. */
   void goBy(MetadataDurability durability) {
     lag.goBy(durability);
+  }
+
+  /** Names the batch that is on its way to the disk, if any. */
+  OptionalLong underWay() {
+    return inFlight.isEmpty() ? OptionalLong.empty() : OptionalLong.of(written);
   }
 
   boolean isIdle() {

@@ -113,11 +113,12 @@ final class ChangeRules {
   }
 
   private QueuedChange<Attributes> report(VolumeCommand.ReportSize c, Optional<Attempt> attempt) {
-    QueuedChange<Attributes> report =
-        growing(n -> reportSize(c, attempt, n), c, c.replyTo(), attempt, Replay.ATTRIBUTES);
+    Function<NamespaceChange, Result<Attributes>> report = n -> reportSize(c, attempt, n);
     return c.handsBack()
-        ? report.by(new Author(attempt.map(Attempt::holder).orElse(0L), Author.Waits.FOR_NONE))
-        : report.writing(a -> OptionalLong.of(c.inode()));
+        ? reclaiming(report, c, c.replyTo(), attempt, Replay.ATTRIBUTES)
+            .by(new Author(attempt.map(Attempt::holder).orElse(0L), Author.Waits.FOR_NONE))
+        : growing(report, c, c.replyTo(), attempt, Replay.ATTRIBUTES)
+            .writing(a -> OptionalLong.of(c.inode()));
   }
 
   private Result<Attributes> reportSize(

@@ -18,8 +18,10 @@ import io.troupe.mrc.delegation.Rule;
 import io.troupe.mrc.namespace.Namespace;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -32,6 +34,8 @@ final class Delegating implements Grants.Port {
   private final Surroundings around;
   private final Consumer<QueuedChange<?>> changes;
   private final Grants grants;
+  private final Supplier<OptionalLong> underWay;
+  private OptionalLong atLastTick = OptionalLong.empty();
   private boolean ticks;
 
   Delegating(
@@ -39,12 +43,14 @@ final class Delegating implements Grants.Port {
       Namespace namespace,
       Surroundings around,
       Consumer<QueuedChange<?>> changes,
+      Supplier<OptionalLong> underWay,
       Incarnation incarnation,
       Set<Rule> rules) {
     this.partition = partition;
     this.namespace = namespace;
     this.around = around;
     this.changes = changes;
+    this.underWay = underWay;
     this.grants = new Grants(this, incarnation.number(), rules);
   }
 
@@ -66,7 +72,12 @@ final class Delegating implements Grants.Port {
           () -> {
             ticks = false;
             tickLater();
-            grants.tick();
+            OptionalLong now = underWay.get();
+            // While the disk stands still a holder cannot hand back, and is not to be given up.
+            if (now.isEmpty() || !now.equals(atLastTick)) {
+              grants.tick();
+            }
+            atLastTick = now;
           });
     }
   }

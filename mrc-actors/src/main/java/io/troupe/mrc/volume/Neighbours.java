@@ -244,7 +244,7 @@ final class Neighbours implements LocalPartition {
                       .<Result<Climbed>>map(Result::ok)
                       .orElse(Result.failed(Errno.EAGAIN, c.directory() + " is gone")));
       case VolumeCommand.Prepare c ->
-          participant.prepare(c.transaction(), c.shares(), c.replyTo()::tell);
+          participant.prepare(c.transaction(), c.shares(), c.holder(), c.replyTo()::tell);
       case VolumeCommand.Conclude c ->
           participant.conclude(
               c.transaction(), c.ticket(), c.carryOut(), c.holder(), c.replyTo()::tell);

@@ -39,8 +39,12 @@ record PartitionPeers(Surroundings around) implements Peers {
 
   @Override
   public void prepare(
-      int partition, TransactionId id, List<Share> shares, Consumer<Result<Vote>> answer) {
-    around.<Vote>ask(partition, r -> new VolumeCommand.Prepare(id, shares, r), answer);
+      int partition,
+      TransactionId id,
+      List<Share> shares,
+      long holder,
+      Consumer<Result<Vote>> answer) {
+    around.<Vote>ask(partition, r -> new VolumeCommand.Prepare(id, shares, r, holder), answer);
   }
 
   @Override

@@ -117,7 +117,14 @@ final class ServedPartition {
             clock);
     this.changes = new ChangeRules(opens, neighbours);
     this.delegating =
-        new Delegating(partition, namespace, around, this::change, incarnation, rules);
+        new Delegating(
+            partition,
+            namespace,
+            around,
+            this::change,
+            () -> batches().underWay(),
+            incarnation,
+            rules);
     this.watchers = new Watchers(around, this::change);
     this.batches =
         new Batches(

@@ -40,7 +40,7 @@ class ParticipantTest {
   private void promise(int coordinator, long since) {
     Share name = new Share.Entry(FileId.ROOT_INODE, Name.of("name" + since), 0, 0, 0);
     participant.prepare(
-        new TransactionId(since, coordinator, 0), List.of(name), vote -> vote.orThrow());
+        new TransactionId(since, coordinator, 0), List.of(name), 0, vote -> vote.orThrow());
   }
 
   @Test
@@ -146,7 +146,11 @@ class ParticipantTest {
 
     @Override
     public void prepare(
-        int partition, TransactionId id, List<Share> shares, Consumer<Result<Vote>> answer) {
+        int partition,
+        TransactionId id,
+        List<Share> shares,
+        long holder,
+        Consumer<Result<Vote>> answer) {
       throw new AssertionError("asks nobody to promise " + shares);
     }
 

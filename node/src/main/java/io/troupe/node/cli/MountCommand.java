@@ -82,8 +82,11 @@ final class MountCommand implements Callable<Integer> {
         Runtime.getRuntime()
             .addShutdownHook(Thread.ofPlatform().unstarted(() -> stop(end, closed)));
         System.out.printf(
-            "Volume %s is mounted on %s%nStop with Ctrl-C, or: kill %d%n",
-            volume, mount.directory(), ProcessHandle.current().pid());
+            "Volume %s is mounted on %s%nStop with%s: kill %d%n",
+            volume,
+            mount.directory(),
+            left.isPresent() ? "" : " Ctrl-C, or",
+            ProcessHandle.current().pid());
         end.await();
       }
     } finally {
@@ -100,17 +103,16 @@ final class MountCommand implements Callable<Integer> {
         : FuseMount.mount(fs, directory, settings);
   }
 
-  /** For a mount that is in use it waits as long as calls wait for an MRC. */
+  /**
+   * A hard mount that is in use waits for its cluster; for another the keeper tries for a minute.
+   */
   private Outside connect(Config config, boolean isInUse) {
-    GatewaySettings settings = GatewaySettings.of(config.getConfig("troupe.gateway"));
-    long end = System.nanoTime() + settings.metadataTimeout().toNanos();
+    boolean waits = isInUse && GatewaySettings.of(config.getConfig("troupe.gateway")).isHard();
     while (true) {
       try {
         return Outside.connect(cluster, config);
       } catch (FsException e) {
-        if (!isInUse
-            || e.errno() != Errno.EIO
-            || (!settings.isHard() && System.nanoTime() - end > 0)) {
+        if (!waits || e.errno() != Errno.EIO) {
           throw e;
         }
       }

@@ -16,14 +16,18 @@ import io.troupe.sharding.Entities;
 import io.troupe.sharding.Registry;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,14 +44,22 @@ final class RangeCopier implements AutoCloseable {
   /** The fsync of more may take longer than its client waits. */
   private static final long MOST_BYTES = 128 << 20;
 
-  /** Nothing is written late: neither by trying again nor after an OSD has lost it. */
+  /** A write that takes longer ends the client: it could try again, and land behind later ones. */
+  private static final Duration PATIENCE = Duration.ofSeconds(2);
+
+  /**
+   * What was sent by then an OSD begins within the rest of the limit, and nothing is written again.
+   */
   private static final Config SOON =
       ConfigFactory.parseString(
           "request-timeout = %1$ds, content-timeout = %1$ds, disk-timeout = %1$ds, unsynced-memory = 0, hard = false"
-              .formatted(ReplicaCommand.CopyRange.WRITE_LIMIT.toSeconds()));
+              .formatted(ReplicaCommand.CopyRange.WRITE_LIMIT.minus(PATIENCE).toSeconds()));
+
+  private static final Duration LONGEST = Duration.ofSeconds(30);
 
   private final ActorSystem<?> system;
   private final Entities entities;
+  private final Queue<MemorySegment> spare = new ConcurrentLinkedQueue<>();
   private final Semaphore free = new Semaphore(AT_ONCE);
   private final Map<VolumeId, VolumeFileSystem> volumes = new HashMap<>();
   private Optional<TroupeClient> client = Optional.empty();
@@ -74,7 +86,8 @@ final class RangeCopier implements AutoCloseable {
       return Result.failed(e.errno(), e.detail());
     } catch (CompletionException e) {
       LOG.debug("file={} event=not-copied", to, e);
-      return Result.failed(Errno.EIO, String.valueOf(e.getCause()));
+      endClient();
+      return Result.failed(Errno.ETIMEDOUT, String.valueOf(e.getCause()));
     } finally {
       free.release();
     }
@@ -95,10 +108,19 @@ final class RangeCopier implements AutoCloseable {
   }
 
   private static <T> T await(CompletionStage<Result<T>> stage) {
-    return stage.toCompletableFuture().join().orThrow();
+    return await(stage, LONGEST);
   }
 
-  private static long between(VolumeFileSystem fs, long toInode, ReplicaCommand.CopyRange c) {
+  private static <T> T await(CompletionStage<Result<T>> stage, Duration limit) {
+    return stage
+        .toCompletableFuture()
+        .copy()
+        .orTimeout(limit.toNanos(), TimeUnit.NANOSECONDS)
+        .join()
+        .orThrow();
+  }
+
+  private long between(VolumeFileSystem fs, long toInode, ReplicaCommand.CopyRange c) {
     long from = await(fs.open(c.fromInode(), false)).handle();
     try {
       long to = await(fs.open(toInode, false)).handle();
@@ -107,42 +129,48 @@ final class RangeCopier implements AutoCloseable {
         await(fs.fsync(to));
         return copied;
       } finally {
-        var unused = fs.release(to).toCompletableFuture().join();
+        var unused = fs.release(to);
       }
     } finally {
       var unused = fs.release(from);
     }
   }
 
-  private static long pieces(VolumeFileSystem fs, long from, long to, ReplicaCommand.CopyRange c) {
+  private long pieces(VolumeFileSystem fs, long from, long to, ReplicaCommand.CopyRange c) {
     Instant until = Instant.EPOCH.plus(c.untilMicros(), ChronoUnit.MICROS);
     long length = Math.min(c.length(), MOST_BYTES);
     long copied = 0;
-    try (Arena arena = Arena.ofShared()) {
-      MemorySegment piece = arena.allocate(PIECE_BYTES);
-      while (copied < length) {
-        int read =
-            await(
-                fs.read(
-                    from,
-                    c.fromOffset() + copied,
-                    piece.asSlice(0, Math.min(PIECE_BYTES, length - copied))));
-        boolean isLate = Instant.now().isAfter(until);
-        if (isLate && copied == 0) {
-          throw new FsException(Errno.EAGAIN, "its client is about to give up");
-        }
-        if (isLate || read == 0) {
-          break;
-        }
-        copied += await(fs.write(to, c.toOffset() + copied, piece.asSlice(0, read), false));
+    MemorySegment piece =
+        Optional.ofNullable(spare.poll()).orElseGet(() -> Arena.ofAuto().allocate(PIECE_BYTES));
+    while (copied < length) {
+      int read =
+          await(
+              fs.read(
+                  from,
+                  c.fromOffset() + copied,
+                  piece.asSlice(0, Math.min(PIECE_BYTES, length - copied))));
+      boolean isLate = Instant.now().isAfter(until);
+      if (isLate && copied == 0) {
+        throw new FsException(Errno.EAGAIN, "its client is about to give up");
       }
+      if (isLate || read == 0) {
+        break;
+      }
+      copied += await(fs.write(to, c.toOffset() + copied, piece.asSlice(0, read), false), PATIENCE);
     }
+    spare.add(piece); // not after a failure: it may still be in use
     return copied;
   }
 
   @Override
   public synchronized void close() {
     closed = true;
+    endClient();
+  }
+
+  private synchronized void endClient() {
     client.ifPresent(TroupeClient::close);
+    client = Optional.empty();
+    volumes.clear();
   }
 }

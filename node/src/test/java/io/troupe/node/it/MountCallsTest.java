@@ -3,6 +3,8 @@ package io.troupe.node.it;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.gateway.client.TroupeWatch;
@@ -15,6 +17,8 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
@@ -98,6 +102,11 @@ final class MountCallsTest {
       }
       assertThatThrownBy(() -> await(home.watch("/w", "yesterday")))
           .hasMessageContaining("yesterday is no cursor of this volume");
+
+      Shell.run(mount, "rmdir w/end w");
+
+      assertThat(lines(changes(watch, ""))).containsExactly("DELETED end", "DELETED ");
+      assertThatThrownBy(() -> await(watch.next())).hasMessageContaining("is removed");
     }
   }
 
@@ -148,5 +157,39 @@ final class MountCallsTest {
     }
 
     assertThat(change.onExit().thenApply(Process::exitValue)).succeedsWithin(LIMIT).isEqualTo(0);
+  }
+
+  @Test
+  void partitionsAreWatchedTogetherAndTheirMountsAgree() throws IOException {
+    try (TroupeClient client = volume().client()) {
+      await(
+          client.createVolume(
+              "wide", new VolumePolicy(new StripingPolicy(1 << 20, 1), 0755, 0, 0), 1, 8));
+      Path one = volume().mount("wide");
+      Path other = volume().mount("wide");
+      try (TroupeVolume wide = await(client.openVolume("wide"));
+          TroupeWatch watch = await(wide.watch("/"))) {
+        String each =
+            "mkdir $d; test ! -e %1$s/$d/f; mv $last/f $d/f; test -e %1$s/$d/f; test ! -e %1$s/$last/f; rmdir $last; last=$d"
+                .formatted(other);
+
+        Shell.run(
+            one,
+            "set -e; mkdir 0; : >0/f; last=0; for d in 1 2 3 4 5 6 7 8 9; do "
+                + each
+                + "; done; mkdir end");
+
+        Set<String> names = new TreeSet<>();
+        for (FileChange change : changes(watch, "end")) {
+          change.from().ifPresent(from -> assertThat(names.remove(from)).as("%s", change).isTrue());
+          boolean fits =
+              change.kind() == FileChange.Kind.DELETED
+                  ? names.remove(change.path())
+                  : names.add(change.path());
+          assertThat(fits).as("%s", change).isTrue();
+        }
+        assertThat(names).containsExactly("9", "9/f", "end");
+      }
+    }
   }
 }

@@ -121,6 +121,22 @@ final class TakeOverTest {
   }
 
   @Test
+  void aProcessThatIsKilledWhileItTakesOverIsFollowedToo() throws IOException {
+    try (FileChannel file = open(mount.resolve("twice"))) {
+      file.write(UTF_8.encode("still open"));
+      ProcessHandle first = ProcessHandle.of(Server.of(mount).pid()).orElseThrow();
+      ProcessHandle keeper = first.children().findAny().orElseThrow();
+
+      first.destroyForcibly();
+      Eventually.holds("the next one starts", LIMIT, () -> keeper.children().findAny().isPresent());
+      keeper.children().forEach(ProcessHandle::destroyForcibly);
+
+      assertThat(Server.of(mount).pid()).isNotEqualTo(first.pid());
+      assertThat(read(file)).isEqualTo("still open");
+    }
+  }
+
+  @Test
   void remountHasAnotherProcessServe() throws IOException {
     Server before = Server.of(mount);
 

@@ -41,7 +41,7 @@ final class PublicApi {
 
   private static final Pattern CLASS = Pattern.compile("L(io/troupe/[\\w/$]+)");
   private static final Pattern VALUE =
-      Pattern.compile("io/troupe/(actors|lsm|gateway/(client|nio))/(?!.*Command).*");
+      Pattern.compile("io/troupe/(actors|lsm|gateway/(client|nio|watch))/(?!.*Command).*");
 
   private final ClassLoader classes;
 
