@@ -153,8 +153,9 @@ final class TakeOverTest {
 
   private Process begin(String work, String round) throws IOException {
     String script =
-        "mkdir %1$s/%2$s; cd %1$s/%2$s; n=1; until [ -e %3$s/stop ]; do %4$s; echo >>%3$s/%2$s.rounds; n=$((n + 1)); done";
-    return new ProcessBuilder("/bin/sh", "-ec", script.formatted(mount, work, outside, round))
+        "mkdir %1$s/%2$s; cd %1$s/%2$s; n=1; until [ -e %3$s/stop ]; do %4$s; echo >>%3$s/%2$s.rounds; n=$((n + 1)); done"
+            .formatted(mount, work, outside, round);
+    return new ProcessBuilder("/bin/sh", "-ec", script)
         .redirectErrorStream(true)
         .redirectOutput(outside.resolve(work + ".out").toFile())
         .start();
