@@ -23,6 +23,7 @@ import io.troupe.fuse.transport.DeviceChannel;
 import io.troupe.fuse.transport.Reader;
 import io.troupe.fuse.transport.RequestPool;
 import io.troupe.gateway.fs.InodeFileSystem;
+import io.troupe.gateway.succession.Succession;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -167,6 +168,7 @@ public final class FuseMount implements AutoCloseable {
       Optional<List<String>> successor)
       throws IOException {
     Path path = MountPoint.prepare(directory, mounter);
+    fs.succession().ifPresent(Succession::begin);
     Operations operations =
         new Operations(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
     DeviceChannel first = mounter.mount(path, settings.options());

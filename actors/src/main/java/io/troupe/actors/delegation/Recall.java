@@ -5,11 +5,11 @@ import java.util.List;
 /**
  * Takes delegations back. Its holder answers twice, see {@link
  * io.troupe.actors.volume.VolumeCommand.RenewTerm}: it has <i>heard</i> when it answers nobody by
- * them any more and the MRC knows how far it has written, and is <i>done</i> when its kernel shows
- * nothing of them either. Reads wait for the former, changes for the latter.
+ * them any more and the MRC has what it has deferred and written, and is <i>done</i> when its
+ * kernel shows nothing of them either. Reads wait for the former, changes for the latter.
  *
  * @param subjects are held no more
- * @param alone files that it writes to alone no more
+ * @param alone inodes that it holds alone no more
  */
 public record Recall(long number, Cause cause, List<Long> subjects, List<Long> alone) {
   /** Why. */

@@ -1,6 +1,7 @@
 package io.troupe.actors.delegation;
 
 import io.troupe.actors.fs.Name;
+import java.util.OptionalLong;
 
 /**
  * What a delegation is of, as a number: an inode with all its attributes and its content, or one
@@ -8,6 +9,8 @@ import io.troupe.actors.fs.Name;
  * costs time and no more. All versions have to come to the same numbers.
  */
 public final class Subjects {
+  private static final long OF_NAME = (1L << 40) - 1;
+
   private Subjects() {}
 
   /** That of an inode is its number; this is that of a name. */
@@ -16,7 +19,22 @@ public final class Subjects {
     for (byte b : name.bytes()) {
       h = (Long.rotateLeft(h, 23) ^ (b & 0xff)) * 0xff51afd7ed558ccdL;
     }
-    return h ^ (h >>> 32);
+    return firstIn(directory) | ((h ^ (h >>> 32)) & OF_NAME);
+  }
+
+  /** No name in a directory is a lower one. Few other directories have the same. */
+  public static long firstIn(long directory) {
+    return Long.MIN_VALUE | ((directory * 0x9e3779b97f4a7c15L) & ~OF_NAME);
+  }
+
+  /** Nor a higher one. */
+  public static long lastIn(long directory) {
+    return firstIn(directory) | OF_NAME;
+  }
+
+  /** Of a name {@link #firstIn} its directory; of an inode nothing. */
+  public static OptionalLong firstBeside(long subject) {
+    return subject < 0 ? OptionalLong.of(subject & ~OF_NAME) : OptionalLong.empty();
   }
 
   /** One of {@code 1 << bits} places, for tables that several subjects share. */

@@ -4,7 +4,11 @@ import io.troupe.actors.across.Climbed;
 import io.troupe.actors.across.Share;
 import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.across.Vote;
+import io.troupe.actors.delegation.Claimed;
+import io.troupe.actors.delegation.Deferred;
 import io.troupe.actors.delegation.Recall;
+import io.troupe.actors.delegation.Reserved;
+import io.troupe.actors.delegation.Taken;
 import io.troupe.actors.delegation.Term;
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.DirectoryCommand;
@@ -319,6 +323,18 @@ public final class ActorsRegistrations implements KryoRegistrations {
         Notice.Content.class,
         Notice.Status.class,
         VolumeCommand.EndSession.class,
-        ReplicaCommand.CopyRange.class);
+        ReplicaCommand.CopyRange.class,
+        VolumeCommand.Claim.class,
+        Claimed.class,
+        VolumeCommand.Reserve.class,
+        Reserved.class,
+        VolumeCommand.HandOver.class,
+        Taken.class,
+        Deferred.Make.class,
+        Deferred.Link.class,
+        Deferred.Unlink.class,
+        Deferred.Rename.class,
+        Deferred.SetAttributes.class,
+        Deferred.ReportSize.class);
   }
 }

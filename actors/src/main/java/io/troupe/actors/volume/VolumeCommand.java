@@ -5,6 +5,10 @@ import io.troupe.actors.across.Share;
 import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.across.Vote;
 import io.troupe.actors.ask.Refusable;
+import io.troupe.actors.delegation.Claimed;
+import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.delegation.Reserved;
+import io.troupe.actors.delegation.Taken;
 import io.troupe.actors.delegation.Term;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
@@ -138,6 +142,7 @@ public sealed interface VolumeCommand {
    * @param most so many delegations it has room for
    * @param heard numbers of {@link Recall}s
    * @param done likewise
+   * @param handsOver it is at work on a recall: what it has deferred is on its way
    */
   record RenewTerm(
       long holder,
@@ -146,6 +151,7 @@ public sealed interface VolumeCommand {
       int most,
       List<Long> heard,
       List<Long> done,
+      boolean handsOver,
       ActorRef<Result<Term>> replyTo)
       implements Asked {
     public RenewTerm {
@@ -160,6 +166,44 @@ public sealed interface VolumeCommand {
    * @param number as in {@link RenewTerm}: behind a larger one it does nothing
    */
   record EndTerm(long holder, long number, ActorRef<Result<Done>> replyTo) implements Asked {}
+
+  /**
+   * Asks to hold inodes alone, of a directory with all its names: whoever else reads or changes
+   * them has the holder hand over first. It gets those that nobody else holds anything of.
+   *
+   * @param inodes at most {@link #MAX_CLAIMED}
+   */
+  record Claim(long holder, List<Long> inodes, ActorRef<Result<Claimed>> replyTo) implements Asked {
+    public Claim {
+      inodes = List.copyOf(inodes);
+    }
+  }
+
+  int MAX_CLAIMED = 1_024;
+
+  /** Asks for some numbers of inodes to be, and where their content goes. */
+  record Reserve(ActorRef<Result<Reserved>> replyTo) implements Asked {}
+
+  /**
+   * Changes that a holder has answered by itself, to be carried out in this order, each once. It is
+   * taken by a full disk, too, and waits for no recall that it causes.
+   *
+   * @param first the number of the first; those of a holder count from 1 in each partition
+   * @param opens files among those that it makes which the session has open
+   */
+  record HandOver(
+      long holder,
+      long first,
+      List<Deferred> changes,
+      List<Long> opens,
+      ActorRef<SessionEvent> session,
+      ActorRef<Result<Taken>> replyTo)
+      implements Repeatable {
+    public HandOver {
+      changes = List.copyOf(changes);
+      opens = List.copyOf(opens);
+    }
+  }
 
   // ---- who watches
 

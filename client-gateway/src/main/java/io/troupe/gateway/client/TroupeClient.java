@@ -17,6 +17,7 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.StreamSettings;
@@ -25,6 +26,8 @@ import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.GatewaySettings;
+import io.troupe.gateway.backlog.BacklogDirectory;
+import io.troupe.gateway.backlog.BacklogShelf;
 import io.troupe.gateway.content.KeptMemory;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.gateway.io.BoundedIo;
@@ -39,6 +42,7 @@ import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.session.Session;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.Registry;
+import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.List;
@@ -227,6 +231,7 @@ public final class TroupeClient implements AutoCloseable {
                   "volume={} event=removed effect=\"whoever uses it gets ESTALE\"", fs.volume());
             }
             open.remove(fs);
+            fs.giveUp();
             end(session);
           } else {
             fs.report();
@@ -468,6 +473,11 @@ public final class TroupeClient implements AutoCloseable {
                         () ->
                             CompletableFuture.failedFuture(
                                 new FsException(Errno.ENOENT, "no volume " + name))));
+  }
+
+  /** For {@link VolumeFileSystem#keepBacklogsIn}: files in a local directory. */
+  public BacklogShelf shelf(VolumeId volume, Path directory) {
+    return new BacklogDirectory(directory, volume, KryoSerializer.of(system.get()));
   }
 
   private synchronized VolumeFileSystem fileSystem(VolumeRecord v, Consistency consistency) {

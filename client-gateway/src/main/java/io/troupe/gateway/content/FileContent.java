@@ -505,7 +505,7 @@ public record FileContent(Mrc mrc, StripedIo io, Retry retry, Clock clock, Rewri
     long inode = open.file().inode();
     long asked = now();
     CompletionStage<Result<FileDescription>> s =
-        mrc.ask(open.file().partition(), r -> new VolumeCommand.Describe(inode, r));
+        mrc.about(inode).ask(open.file().partition(), r -> new VolumeCommand.Describe(inode, r));
     return s.thenCompose(
             result ->
                 result instanceof Result.Ok<FileDescription>(FileDescription d)

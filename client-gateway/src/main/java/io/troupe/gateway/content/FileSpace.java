@@ -54,7 +54,8 @@ public record FileSpace(ClusterPort cluster, Mrc mrc) {
   public CompletionStage<Result<Long>> allocatedBytes(FileId file, Attributes attributes) {
     long size = attributes.sizeBytes();
     CompletionStage<Result<FileDescription>> located =
-        mrc.read(file.partition(), r -> new VolumeCommand.Describe(file.inode(), r));
+        mrc.about(file.inode())
+            .read(file.partition(), r -> new VolumeCommand.Describe(file.inode(), r));
     return located
         .thenCompose(
             result -> {

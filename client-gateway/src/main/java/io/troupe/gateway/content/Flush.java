@@ -10,6 +10,8 @@ import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.Synced;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.backlog.Backlogs;
+import io.troupe.gateway.backlog.ChangeCalls;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
@@ -56,6 +58,7 @@ public final class Flush {
   private final Rules rules;
   private final Rewrites rewrites;
   private final FormerOsds former;
+  private final Optional<Backlogs> backlogs;
   private final Leftovers leftovers = new Leftovers();
   private final Set<OsdId> confirming = ConcurrentHashMap.newKeySet();
 
@@ -71,6 +74,19 @@ public final class Flush {
       Predicate<OsdId> isThere,
       Rules rules,
       Rewrites rewrites) {
+    this(cluster, mrc, retry, isThere, rules, rewrites, Optional.empty());
+  }
+
+  /** The same of a client that may defer what it reports. */
+  public Flush(
+      ClusterPort cluster,
+      Mrc mrc,
+      Retry retry,
+      Predicate<OsdId> isThere,
+      Rules rules,
+      Rewrites rewrites,
+      Optional<Backlogs> backlogs) {
+    this.backlogs = backlogs;
     this.cluster = cluster;
     this.mrc = mrc;
     this.retry = retry;
@@ -228,20 +244,30 @@ public final class Flush {
 
   private CompletionStage<Result<Attributes>> report(
       FileId file, KnownContent.Report known, boolean durable, boolean handsBack) {
-    return mrc.once(
-        file.partition(),
-        r -> {
-          var report =
-              new VolumeCommand.ReportSize(
-                  file.inode(),
-                  known.truncateEpoch(),
-                  known.sizeBytes(),
-                  known.mtime(),
-                  known.clearPrivileges(),
-                  r,
-                  handsBack);
-          return durable ? new VolumeCommand.Durable(report) : report;
-        });
+    if (!durable && !handsBack) {
+      return new ChangeCalls(file.volume(), mrc, backlogs)
+          .reportSize(
+              file.inode(),
+              known.truncateEpoch(),
+              known.sizeBytes(),
+              known.mtime(),
+              known.clearPrivileges());
+    }
+    return (durable ? mrc : mrc.about(file.inode()))
+        .once(
+            file.partition(),
+            r -> {
+              var report =
+                  new VolumeCommand.ReportSize(
+                      file.inode(),
+                      known.truncateEpoch(),
+                      known.sizeBytes(),
+                      known.mtime(),
+                      known.clearPrivileges(),
+                      r,
+                      handsBack);
+              return durable ? new VolumeCommand.Durable(report) : report;
+            });
   }
 
   private CompletionStage<Result<Attributes>> attributes(FileId file) {

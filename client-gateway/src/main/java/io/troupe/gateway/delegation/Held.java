@@ -4,10 +4,14 @@ import io.troupe.actors.delegation.Subjects;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -16,6 +20,9 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 final class Held {
+  static final List<Name> ACLS =
+      List.of(Name.of("system.posix_acl_access"), Name.of("system.posix_acl_default"));
+
   private static final int MAX_MISSING_XATTRS = 4;
 
   /** Of one inode. */
@@ -26,6 +33,9 @@ final class Held {
     long stamp;
 
     boolean isAlone;
+
+    /** Its changes may be deferred. */
+    boolean isClaimed;
 
     /** A directory of which all names are known. */
     boolean isComplete;
@@ -50,7 +60,7 @@ final class Held {
   record Entry(long directory, Name name, long inode) {}
 
   private final Map<Long, Inode> inodes = new HashMap<>();
-  private final Map<Long, Entry> entries = new HashMap<>();
+  private final NavigableMap<Long, Entry> entries = new TreeMap<>();
 
   Optional<Inode> inode(long inode) {
     return Optional.ofNullable(inodes.get(inode));
@@ -74,6 +84,21 @@ final class Held {
 
   private static boolean isOf(Entry e, long directory, Name name) {
     return e.directory() == directory && e.name().equals(name);
+  }
+
+  /** Where so many names of the same directory lead: from one of them on, then from the first. */
+  List<Long> beside(long directory, Name name, int most) {
+    long subject = Subjects.ofName(directory, name);
+    List<Long> found = new ArrayList<>();
+    for (Map<Long, Entry> part :
+        List.of(
+            entries.subMap(subject, true, Subjects.lastIn(directory), true),
+            entries.subMap(Subjects.firstIn(directory), subject))) {
+      for (Iterator<Entry> i = part.values().iterator(); i.hasNext() && found.size() < most; ) {
+        found.add(i.next().inode());
+      }
+    }
+    return found;
   }
 
   void incomplete(long directory) {

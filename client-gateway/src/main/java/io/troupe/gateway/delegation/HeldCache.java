@@ -1,5 +1,6 @@
 package io.troupe.gateway.delegation;
 
+import io.troupe.actors.delegation.Deferred;
 import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.delegation.Subjects;
 import io.troupe.actors.errors.Errno;
@@ -36,12 +37,17 @@ final class HeldCache {
   /** Those under way that take names away. */
   private final Set<OwnChange> removals = new LinkedHashSet<>();
 
+  /** How many changes of each subject are deferred. */
+  private final Map<Long, Integer> deferred = new HashMap<>();
+
+  private final Set<Rule> rules;
   private int blindChanges;
 
   /** Attributes from before count no more. */
   private long blindStamp;
 
   HeldCache(Set<Rule> rules) {
+    this.rules = rules;
     this.stamps = new Stamps(rules);
   }
 
@@ -67,8 +73,13 @@ final class HeldCache {
     }
     for (long file : recall.alone()) {
       stamps.recalled(file);
-      held.inode(file).ifPresent(i -> i.isAlone = false);
+      held.inode(file).ifPresent(HeldCache::shared);
     }
+  }
+
+  private static void shared(Held.Inode inode) {
+    inode.isAlone = false;
+    inode.isClaimed = false;
   }
 
   /** The name may lead elsewhere by the time that it is taken away. */
@@ -124,6 +135,74 @@ final class HeldCache {
     return held.inode(inode).filter(i -> i.isAlone).isPresent();
   }
 
+  // ---- changes that are deferred
+
+  boolean isClaimed(long inode) {
+    return held.inode(inode).filter(i -> i.isClaimed).isPresent();
+  }
+
+  /** Some files beside one that could be claimed, too. */
+  List<Long> beside(long directory, Name name) {
+    return held.beside(directory, name, VolumeCommand.MAX_CLAIMED).stream()
+        .filter(
+            inode ->
+                !isClaimed(inode) && attributes(inode).filter(a -> !a.isDirectory()).isPresent())
+        .toList();
+  }
+
+  /** The answer to a claim. */
+  void claimed(int partition, long stamp, List<Long> inodes) {
+    for (long inode : inodes) {
+      if (isGiven(partition, inode, stamp) && stamps.isQuietSince(inode, stamp)) {
+        held.enter(inode).isClaimed = true;
+      }
+    }
+  }
+
+  /** It is answered now; {@link #handedOver} follows. */
+  void deferred(Foreseen change) {
+    long stamp = stamps.next();
+    change.subjects().forEach(subject -> deferred.merge(subject, 1, Integer::sum));
+    change.entries.forEach(e -> held.enter(e.directory(), e.name(), e.inode()));
+    for (Attributes a : change.inodes) {
+      enter(a, stamp);
+      if (a.nlink() == 0) {
+        held.enter(a.inode()).attributes = null; // whether it is still there the MRC knows
+      }
+    }
+    if (change.change() instanceof Deferred.Make made) {
+      Held.Inode inode = born(change.attributes());
+      inode.isClaimed = true;
+      inode.isAlone = made.xlocs().isPresent();
+      inode.missingXattrs = Held.ACLS;
+    }
+  }
+
+  private Held.Inode born(Attributes a) {
+    Held.Inode inode = held.enter(a.inode());
+    inode.isBare = true;
+    inode.isComplete = a.isDirectory();
+    return inode;
+  }
+
+  boolean isDeferred(long subject) {
+    return deferred.containsKey(subject);
+  }
+
+  /** The MRC has a change of these; what it has said before lacks that. */
+  void handedOver(List<Long> subjects) {
+    for (Long subject : subjects) {
+      deferred.computeIfPresent(subject, (s, n) -> n > 1 ? n - 1 : null);
+      stamps.changed(subject);
+    }
+  }
+
+  /** Whether what the MRC has said of it is all that there is to know. */
+  private boolean isCurrent(long subject, long stamp) {
+    return stamps.isQuietSince(subject, stamp)
+        && !(isDeferred(subject) && rules.contains(Rule.MIND_DEFERRED));
+  }
+
   // ---- reads
 
   /** Before something is asked. */
@@ -176,7 +255,7 @@ final class HeldCache {
   }
 
   private void seen(int partition, long stamp, Attributes a) {
-    if (isGiven(partition, a.inode(), stamp) && stamps.isQuietSince(a.inode(), stamp)) {
+    if (isGiven(partition, a.inode(), stamp) && isCurrent(a.inode(), stamp)) {
       enter(a, stamp);
     }
   }
@@ -184,7 +263,7 @@ final class HeldCache {
   private void seen(int partition, long stamp, long directory, Name name, long inode) {
     if (name.isValidEntry()
         && isGiven(partition, directory, stamp)
-        && stamps.isQuietSince(Subjects.ofName(directory, name), stamp)) {
+        && isCurrent(Subjects.ofName(directory, name), stamp)) {
       held.enter(directory, name, inode);
     }
   }
@@ -309,6 +388,7 @@ final class HeldCache {
       inode.isBare = false;
       inode.missingXattrs = List.of();
     }
+    inode.isClaimed &= !change.mayChangeHeritage();
   }
 
   private void keep(OwnChange change, Aftermath after) {
@@ -322,9 +402,7 @@ final class HeldCache {
         .ifPresent(
             a -> {
               enter(a, change.stamp);
-              Held.Inode inode = held.enter(a.inode());
-              inode.isBare = true;
-              inode.isComplete = a.isDirectory();
+              var unused = born(a);
             });
     after
         .written()

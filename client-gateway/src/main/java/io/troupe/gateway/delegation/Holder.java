@@ -1,10 +1,13 @@
 package io.troupe.gateway.delegation;
 
+import io.troupe.actors.delegation.Claimed;
 import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.delegation.Subjects;
 import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
@@ -15,11 +18,18 @@ import io.troupe.gateway.ports.ClusterPort;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -51,6 +61,11 @@ public final class Holder implements Delegations {
   private final HeldCache cache;
   private final long[] sharedUntil = new long[1 << WANTED_BITS];
   private volatile Optional<Terms> terms = Optional.empty();
+
+  /** Changes that are to be sent, and of which nobody knows yet what they concern. */
+  private int changesToCome;
+
+  private final AtomicLong handOvers = new AtomicLong();
 
   public Holder(Around around, Set<Rule> rules) {
     this.around = around;
@@ -138,6 +153,137 @@ public final class Holder implements Delegations {
     }
   }
 
+  private boolean isShared(long inode) {
+    return around.timer().nanos() - sharedUntil[Subjects.slot(inode, WANTED_BITS)] < 0;
+  }
+
+  private void share(Collection<Long> subjects) {
+    long until = around.timer().nanos() + SHARED_NANOS;
+    subjects.forEach(any -> sharedUntil[Subjects.slot(any, WANTED_BITS)] = until);
+  }
+
+  // ---- what is deferred
+
+  /** What has come of {@link #defer}. */
+  public sealed interface Deferral {
+    record Made(Foreseen change) implements Deferral {}
+
+    /**
+     * It may work after a {@linkplain #claim claim}.
+     *
+     * @param likely are needed next
+     */
+    record Unclaimed(Set<Long> inodes, List<Long> likely) implements Deferral {}
+
+    record None() implements Deferral {}
+  }
+
+  /**
+   * Answers a change here, if that may be. No recall comes between its steps.
+   *
+   * @param backlog takes it, or says that it does not; blocks for nothing
+   */
+  public Deferral defer(
+      int partition,
+      FileTime now,
+      Function<Forecast, Optional<Foreseen>> wish,
+      Predicate<Foreseen> backlog) {
+    synchronized (cache) {
+      if ((changesToCome > 0 && rules.contains(Rule.MIND_CHANGES_TO_COME))
+          || terms.map(t -> t.leftNanos(partition)).orElse(0L) <= 0) {
+        return new Deferral.None();
+      }
+      Forecast forecast = new Forecast(cache, partition, now);
+      Optional<Foreseen> change = wish.apply(forecast).filter(backlog);
+      if (change.isPresent()) {
+        cache.deferred(change.get());
+        return new Deferral.Made(change.get());
+      }
+      return forecast.unclaimed().isEmpty()
+              || forecast.unclaimed().stream().anyMatch(this::isShared)
+          ? new Deferral.None()
+          : new Deferral.Unclaimed(
+              forecast.unclaimed(), forecast.likely().stream().filter(i -> !isShared(i)).toList());
+    }
+  }
+
+  /** Asks once; what is needed and not given is not asked for again for a while. */
+  public CompletionStage<Result<Claimed>> claim(PartitionId partition, Deferral.Unclaimed wanted) {
+    List<Long> inodes =
+        Stream.concat(wanted.inodes().stream(), wanted.likely().stream())
+            .distinct()
+            .limit(VolumeCommand.MAX_CLAIMED)
+            .toList();
+    OptionalLong stamp = asks(partition);
+    CompletionStage<Result<Claimed>> answer =
+        around.cluster().askVolume(partition, r -> new VolumeCommand.Claim(id(), inodes, r));
+    return answer.thenApply(
+        result -> {
+          List<Long> given =
+              result instanceof Result.Ok<Claimed>(Claimed c) ? c.inodes() : List.of();
+          synchronized (cache) {
+            stamp.ifPresent(s -> cache.claimed(partition.number(), s, given));
+            share(wanted.inodes().stream().filter(i -> !given.contains(i)).toList());
+          }
+          return result;
+        });
+  }
+
+  /** The MRC has changes of these subjects that were deferred. */
+  public void handedOver(List<Long> subjects) {
+    synchronized (cache) {
+      cache.handedOver(subjects);
+      handOvers.incrementAndGet();
+    }
+  }
+
+  /**
+   * Some were not carried out as they were answered: nothing counts that is known of the partition.
+   */
+  public void misled(int partition) {
+    terms.ifPresent(t -> t.forget(partition));
+  }
+
+  /** Grows with each {@link #handedOver}. */
+  public long handOvers() {
+    return handOvers.get();
+  }
+
+  /** Whether the MRC lacks a change of that subject. */
+  public boolean isDeferred(long subject) {
+    synchronized (cache) {
+      return cache.isDeferred(subject);
+    }
+  }
+
+  /** The partitions in which it lacks any. */
+  public List<Integer> behind() {
+    return around.writes().behind();
+  }
+
+  /** Completes when it has all that these lack now, or with EIO. */
+  public CompletionStage<Result<Done>> handOver(List<Integer> partitions) {
+    CompletionStage<Result<Done>> all = CompletableFuture.completedFuture(Result.ok(Done.DONE));
+    for (int partition : rules.contains(Rule.DEFERRED_FIRST) ? partitions : List.<Integer>of()) {
+      all =
+          all.thenCombine(
+              around.writes().handOver(partition), (a, b) -> a instanceof Result.Ok<Done> ? b : a);
+    }
+    return all;
+  }
+
+  /**
+   * Nothing is deferred from when a change is asked for until it {@linkplain #begins begins}: it
+   * would overtake what was answered without it.
+   *
+   * @param more 1 before, -1 afterwards
+   */
+  public void changesToCome(int more) {
+    synchronized (cache) {
+      changesToCome += more;
+    }
+  }
+
   // ---- what is asked
 
   /** Before a partition is asked for something; empty where nothing will be held by that. */
@@ -175,8 +321,7 @@ public final class Holder implements Delegations {
           command instanceof VolumeCommand.CreateFile
               || (command instanceof VolumeCommand.ReportSize c
                   && !c.handsBack()
-                  && around.timer().nanos() - sharedUntil[Subjects.slot(c.inode(), WANTED_BITS)]
-                      >= 0);
+                  && !isShared(c.inode()));
       return change;
     }
   }
@@ -202,10 +347,9 @@ public final class Holder implements Delegations {
   /** What a Volume has sent. */
   public void recalled(PartitionId partition, Recall recall) {
     if (recall.cause() != Recall.Cause.ROOM) {
-      long until = around.timer().nanos() + SHARED_NANOS;
       synchronized (cache) {
-        recall.alone().forEach(file -> sharedUntil[Subjects.slot(file, WANTED_BITS)] = until);
-        recall.subjects().forEach(any -> sharedUntil[Subjects.slot(any, WANTED_BITS)] = until);
+        share(recall.alone());
+        share(recall.subjects());
       }
     }
     terms.ifPresent(t -> t.recalled(partition.number(), recall));

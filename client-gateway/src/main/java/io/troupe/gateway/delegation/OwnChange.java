@@ -51,6 +51,15 @@ public final class OwnChange {
     return command.orElse(null) instanceof VolumeCommand.ReportSize;
   }
 
+  /** What is made in a directory may get something from it that only the MRC knows. */
+  boolean mayChangeHeritage() {
+    return switch (command.orElse(null)) {
+      case VolumeCommand.SetXattr c -> true;
+      case VolumeCommand.SetAttributes c -> c.change().newFileReplicas() != 0;
+      case null, default -> false;
+    };
+  }
+
   boolean takesNames() {
     return switch (command.orElse(null)) {
       case VolumeCommand.Unlink c -> true;

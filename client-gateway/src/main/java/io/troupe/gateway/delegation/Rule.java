@@ -11,5 +11,13 @@ public enum Rule {
   /** Nor under another one. */
   FORGET_EARLIER_TERMS,
   /** The MRC knows how far a file reaches before its recall is answered. */
-  HAND_BACK
+  HAND_BACK,
+  /** And has all that was deferred. */
+  HAND_OVER,
+  /** So it has before it is asked anything that depends on that. */
+  DEFERRED_FIRST,
+  /** What it says of something with a deferred change is not kept. */
+  MIND_DEFERRED,
+  /** Nothing is deferred while another change is about to be sent. */
+  MIND_CHANGES_TO_COME
 }

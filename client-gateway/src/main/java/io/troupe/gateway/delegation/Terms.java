@@ -134,6 +134,7 @@ final class Terms {
       heard = List.copyOf(term.heard);
       done = List.copyOf(term.done);
     }
+    boolean handsOver = around.writes().behind().contains(partition);
     CompletionStage<Result<Term>> asked =
         around
             .cluster()
@@ -141,7 +142,14 @@ final class Terms {
                 id(partition),
                 r ->
                     new VolumeCommand.RenewTerm(
-                        around.id(), number, around.session().get(), most(), heard, done, r));
+                        around.id(),
+                        number,
+                        around.session().get(),
+                        most(),
+                        heard,
+                        done,
+                        handsOver,
+                        r));
     var unused =
         asked.thenAccept(
             answer -> {
@@ -220,7 +228,8 @@ final class Terms {
                 : outer.recalled(recall.subjects(), recall.cause() == Recall.Cause.CHANGED))
             .toCompletableFuture();
     var unused =
-        handBack(isOfAll ? filesIn(partition) : recall.alone())
+        handOver(partition, isOfAll || !recall.alone().isEmpty())
+            .thenCompose(over -> handBack(isOfAll ? filesIn(partition) : recall.alone()))
             .thenCompose(
                 told -> {
                   if (!dropped.isDone()) {
@@ -229,6 +238,22 @@ final class Terms {
                   return dropped;
                 })
             .thenRun(() -> answer(partition, recall, true));
+  }
+
+  private CompletionStage<?> handOver(int partition, boolean isAskedFor) {
+    return isAskedFor && rules.contains(Rule.HAND_OVER)
+        ? around.writes().handOver(partition)
+        : CompletableFuture.completedFuture(Done.DONE);
+  }
+
+  /** The term goes on without all that was held. */
+  void forget(int partition) {
+    synchronized (cache) {
+      if (of(partition).number.isPresent()) {
+        cache.termBegins(partition);
+      }
+    }
+    var unused = outer.lost(partition);
   }
 
   private List<Long> filesIn(int partition) {

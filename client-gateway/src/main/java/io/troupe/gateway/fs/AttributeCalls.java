@@ -1,23 +1,16 @@
 package io.troupe.gateway.fs;
 
-import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.id.PartitionId;
-import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.AttributeChange;
-import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.backlog.ChangeCalls;
+import io.troupe.gateway.backlog.HeldReads;
 import io.troupe.gateway.content.FileContent;
 import io.troupe.gateway.content.Flush;
 import io.troupe.gateway.content.KnownContent;
 import io.troupe.gateway.content.OpenInode;
-import io.troupe.gateway.delegation.Holder;
 import io.troupe.gateway.opens.Handles;
-import io.troupe.gateway.ports.Mrc;
-import java.util.Optional;
-import java.util.OptionalLong;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -26,42 +19,17 @@ import java.util.function.Supplier;
  * here of the files that are open.
  */
 record AttributeCalls(
-    VolumeId volume, Mrc mrc, Holder holder, Handles files, FileContent content, Flush flush) {
+    HeldReads reads, ChangeCalls changes, Handles files, FileContent content, Flush flush) {
   CompletionStage<Result<Attributes>> overlaid(CompletionStage<Result<Attributes>> s) {
     return s.thenApply(r -> r.map(files::overlay));
   }
 
-  private CompletionStage<Result<Attributes>> known(Attributes held) {
-    return CompletableFuture.completedFuture(Result.ok(files.overlay(held)));
-  }
-
   CompletionStage<Result<Attributes>> lookup(long parent, Name name) {
-    OptionalLong target = holder.target(parent, name);
-    if (target.isPresent() && target.getAsLong() == 0) {
-      return CompletableFuture.completedFuture(Result.failed(Errno.ENOENT));
-    }
-    Optional<Attributes> held =
-        target.isPresent() ? holder.attributes(target.getAsLong()) : Optional.empty();
-    return held.isPresent()
-        ? known(held.get())
-        : overlaid(
-            mrc.read(
-                PartitionId.ofInode(volume, parent),
-                r -> new VolumeCommand.Lookup(parent, name, r)));
+    return overlaid(reads.lookup(parent, name));
   }
 
   CompletionStage<Result<Attributes>> get(long inode) {
-    Supplier<CompletionStage<Result<Attributes>>> ask =
-        () ->
-            holder
-                .attributes(inode)
-                .map(this::known)
-                .orElseGet(
-                    () ->
-                        overlaid(
-                            mrc.read(
-                                PartitionId.ofInode(volume, inode),
-                                r -> new VolumeCommand.GetAttributes(inode, r))));
+    Supplier<CompletionStage<Result<Attributes>>> ask = () -> overlaid(reads.attributes(inode));
     OpenInode open = files.ofInode(inode);
     return open == null ? ask.get() : content.attributes(open, ask);
   }
@@ -69,7 +37,7 @@ record AttributeCalls(
   CompletionStage<Result<Attributes>> set(long inode, AttributeChange change) {
     OpenInode open = files.ofInode(inode);
     if (open == null || (change.mtime().isEmpty() && change.mode().isEmpty())) {
-      return overlaid(ask(inode, change));
+      return overlaid(changes.setAttributes(inode, change));
     }
     // In turn with reports of the file: one that was begun before must not undo the time, or take a
     // privilege away that is set after the writes, behind our back.
@@ -82,7 +50,8 @@ record AttributeCalls(
       known.modeIsSet();
     }
     long writes = known.writesDone();
-    return ask(inode, change)
+    return changes
+        .setAttributes(inode, change)
         .thenApply(
             result ->
                 result.map(
@@ -92,11 +61,6 @@ record AttributeCalls(
                       }
                       return known.overlay(a);
                     }));
-  }
-
-  private CompletionStage<Result<Attributes>> ask(long inode, AttributeChange change) {
-    return mrc.once(
-        PartitionId.ofInode(volume, inode), r -> new VolumeCommand.SetAttributes(inode, change, r));
   }
 
   CompletionStage<Result<Attributes>> clearPrivileges(long inode) {

@@ -1,7 +1,9 @@
 package io.troupe.gateway.fs;
 
 import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.gateway.backlog.Backlogs;
 import io.troupe.gateway.content.Flush;
 import io.troupe.gateway.content.OpenInode;
 import io.troupe.gateway.delegation.Writes;
@@ -15,8 +17,20 @@ import java.util.function.Supplier;
  * The open files of a client, as its holder needs them.
  *
  * @param flush comes after the holder, which it tells of its questions
+ * @param backlogs likewise
  */
-record OpenWrites(Handles handles, Supplier<Flush> flush) implements Writes {
+record OpenWrites(Handles handles, Supplier<Flush> flush, Supplier<Backlogs> backlogs)
+    implements Writes {
+  @Override
+  public CompletionStage<Result<Done>> handOver(int partition) {
+    return backlogs.get().handOver(partition);
+  }
+
+  @Override
+  public List<Integer> behind() {
+    return backlogs.get().behind();
+  }
+
   @Override
   public CompletionStage<?> handBack(long inode) {
     OpenInode open = handles.ofInode(inode);

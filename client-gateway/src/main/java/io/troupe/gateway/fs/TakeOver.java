@@ -9,6 +9,8 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.backlog.BacklogShelf;
+import io.troupe.gateway.backlog.Backlogs;
 import io.troupe.gateway.content.Flush;
 import io.troupe.gateway.content.Flushing;
 import io.troupe.gateway.content.OpenInode;
@@ -23,10 +25,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** See {@link Succession}. What an MRC does not hear of here ends by its own time. */
@@ -39,7 +43,9 @@ record TakeOver(
     Handles files,
     Opener opener,
     Flush flush,
-    ClientLocks locks)
+    ClientLocks locks,
+    Backlogs backlogs,
+    Optional<BacklogShelf> shelf)
     implements Succession {
   private static final int AT_ONCE = 256;
   private static final int TRIES = 10;
@@ -53,6 +59,18 @@ record TakeOver(
   }
 
   @Override
+  public void begin() {
+    var unused = recover(Set.of());
+  }
+
+  /** Returns those of the open files that the MRC has only now, and counts as open once. */
+  private List<Long> recover(Set<Long> open) {
+    return shelf
+        .map(s -> backlogs.recover(s, open::contains).toCompletableFuture().join())
+        .orElse(List.of());
+  }
+
+  @Override
   public Optional<Written> unreported(long handle) {
     return Optional.ofNullable(files.ofHandle(handle)).flatMap(OpenInode::unreported);
   }
@@ -60,10 +78,13 @@ record TakeOver(
   @Override
   public List<Long> takeOver(Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held)
       throws InterruptedException {
+    List<Long> counted =
+        recover(handles.stream().map(Inherited::inode).collect(Collectors.toSet()));
     inSteps(handles, this::report);
     tellAll(r -> new VolumeCommand.EndTerm(dead.holder(), Long.MAX_VALUE, r));
     files.beginBehind(handles.stream().mapToLong(Inherited::handle).max().orElse(0));
     inSteps(handles, this::open);
+    counted.forEach(opener::close);
     held.forEach(locks::inherit);
     long end = System.nanoTime() + TELL_LIMIT.toNanos();
     while (!locks.hasTold() && System.nanoTime() - end < 0) {

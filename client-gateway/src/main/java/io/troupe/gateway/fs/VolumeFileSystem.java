@@ -22,6 +22,10 @@ import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.XattrMode;
+import io.troupe.gateway.backlog.BacklogShelf;
+import io.troupe.gateway.backlog.Backlogs;
+import io.troupe.gateway.backlog.ChangeCalls;
+import io.troupe.gateway.backlog.HeldReads;
 import io.troupe.gateway.content.FileContent;
 import io.troupe.gateway.content.FileSpace;
 import io.troupe.gateway.content.Flush;
@@ -71,6 +75,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   /** What OSDs and MRCs say that could not do it; all else a rename finds out for itself. */
   private static final Set<Errno> NOT_KEPT = EnumSet.of(Errno.EIO, Errno.ENOSPC);
 
+  /** More changes than an editor makes to save a file, or a database for a transaction. */
+  private static final int IN_A_ROW = 8;
+
   private final VolumeId volume;
   private final ClusterPort cluster;
   private final Mrc mrc;
@@ -88,6 +95,10 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private final Holder holder;
   private final SharedContent shared;
   private final RangeCopies copies;
+  private final Backlogs backlogs;
+  private final HeldReads reads;
+  private final ChangeCalls changes;
+  private volatile Optional<BacklogShelf> shelf = Optional.empty();
   private volatile boolean takesDelegations;
 
   /**
@@ -157,20 +168,36 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
                 retry.timer(),
                 clock,
                 this::session,
-                new OpenWrites(files, this::flushes)),
+                new OpenWrites(files, this::flushes, this::backlogs)),
             EnumSet.allOf(Rule.class));
     this.mrc = plain.heldBy(holder);
     this.clock = new MrcClock(clock);
+    this.backlogs =
+        new Backlogs(
+            new Backlogs.Around(
+                volume, cluster, plain, holder, retry.timer(), this.clock, this::opener));
+    this.reads = new HeldReads(volume, mrc, holder);
+    this.changes = new ChangeCalls(volume, mrc, Optional.of(backlogs));
     this.partitions = new Partitions(volume, cluster);
     this.usages = new Usages(volume, cluster, partitions, mrc, retry.timer());
     Rewrites rewrites = new Rewrites(io, memory);
-    this.flush = new Flush(cluster, mrc, retry, io::isThere, rules, rewrites);
+    this.flush = new Flush(cluster, mrc, retry, io::isThere, rules, rewrites, changes.backlogs());
     this.space = new FileSpace(cluster, mrc);
     this.checker = new Checker(cluster, mrc, volume, retry, io::isThere);
     FileContent content = new FileContent(mrc, io, retry, this.clock, rewrites);
     this.opener =
-        new Opener(volume, cluster, mrc, this.clock, retry.timer(), content, flush, files, session);
-    this.attributes = new AttributeCalls(volume, mrc, holder, files, content, flush);
+        new Opener(
+            volume,
+            cluster,
+            mrc,
+            this.clock,
+            retry.timer(),
+            content,
+            flush,
+            files,
+            session,
+            changes.backlogs());
+    this.attributes = new AttributeCalls(reads, changes, files, content, flush);
     this.copies =
         new RangeCopies(
             cluster, mrc.isRelaxed(), files, attributes, flush, retry.timer(), this.clock);
@@ -188,6 +215,14 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return flush;
   }
 
+  private Backlogs backlogs() {
+    return backlogs;
+  }
+
+  private Opener opener() {
+    return opener;
+  }
+
   private ActorRef<SessionEvent> session() {
     return opener.atMrc().session();
   }
@@ -195,6 +230,18 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   /** From now on it takes delegations for whoever {@linkplain Delegations#takeFor has a cache}. */
   public void offerDelegations() {
     takesDelegations = true;
+  }
+
+  /**
+   * Says where mounts of this user leave what they have deferred; see {@link Succession#begin}.
+   *
+   * @param defers this one does so, too, where it takes delegations
+   */
+  public void keepBacklogsIn(BacklogShelf place, boolean defers) {
+    shelf = Optional.of(place);
+    if (defers) {
+      backlogs.begin(place, IN_A_ROW);
+    }
   }
 
   @Override
@@ -205,7 +252,18 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public Optional<Succession> succession() {
     return Optional.of(
-        new TakeOver(volume, cluster, mrc, holder, partitions, files, opener, flush, locks));
+        new TakeOver(
+            volume,
+            cluster,
+            mrc,
+            holder,
+            partitions,
+            files,
+            opener,
+            flush,
+            locks,
+            backlogs,
+            shelf));
   }
 
   /** Who wants to know what is changed in the volume. */
@@ -240,22 +298,18 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     opener.close();
     files.handles().forEach(this::release);
     locks.end();
-    var unused = holder.end();
+    var unused = holder.handOver(holder.behind()).thenCompose(over -> holder.end());
   }
 
   /** It was closed, and nothing is left to be told to the cluster. */
   public boolean isDone() {
-    return opener.isDone();
+    return opener.isDone() && backlogs.behind().isEmpty();
   }
 
   /** Nobody will flush any more what was released and could not be flushed: says so. */
   public void giveUp() {
     files.giveUp();
-  }
-
-  private <T> CompletionStage<Result<T>> read(
-      long inode, Function<ActorRef<Result<T>>, VolumeCommand.Read> command) {
-    return mrc.read(PartitionId.ofInode(volume, inode), command);
+    backlogs.end();
   }
 
   /** The inode is that of a directory whose entries change, or what changes itself. */
@@ -279,8 +333,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<DirectoryPage>> readDirectory(
       long inode, long afterCookie, int maxEntries) {
-    CompletionStage<Result<DirectoryPage>> page =
-        read(inode, r -> new VolumeCommand.ReadDirectory(inode, afterCookie, maxEntries, r));
+    CompletionStage<Result<DirectoryPage>> page = reads.list(inode, afterCookie, maxEntries);
     page =
         page.thenCompose(
             r ->
@@ -302,19 +355,19 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<byte[]>> readLink(long inode) {
-    return read(inode, r -> new VolumeCommand.ReadLink(inode, r));
+    return reads.of(inode, r -> new VolumeCommand.ReadLink(inode, r));
   }
 
   @Override
   public CompletionStage<Result<byte[]>> getXattr(long inode, Name name) {
     return holder.misses(inode, name, isAcl(name))
         ? CompletableFuture.completedFuture(Result.failed(Errno.ENODATA))
-        : read(inode, r -> new VolumeCommand.GetXattr(inode, name, r));
+        : reads.of(inode, r -> new VolumeCommand.GetXattr(inode, name, r));
   }
 
   @Override
   public CompletionStage<Result<List<Name>>> listXattrs(long inode) {
-    return read(inode, r -> new VolumeCommand.ListXattrs(inode, r));
+    return reads.of(inode, r -> new VolumeCommand.ListXattrs(inode, r));
   }
 
   // ---- changes of the namespace
@@ -344,31 +397,30 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Attributes>> makeNode(
       long parent, Name name, int mode, int rdev, Caller caller) {
-    return once(parent, r -> new VolumeCommand.MakeNode(parent, name, mode, rdev, caller, r));
+    return changes.makeNode(parent, name, mode, rdev, caller);
   }
 
   @Override
   public CompletionStage<Result<Attributes>> makeDirectory(
       long parent, Name name, int mode, Caller caller) {
-    return once(parent, r -> new VolumeCommand.MakeDirectory(parent, name, mode, caller, r));
+    return changes.makeDirectory(parent, name, mode, caller);
   }
 
   @Override
   public CompletionStage<Result<Attributes>> makeSymlink(
       long parent, Name name, byte[] target, Caller caller) {
-    return once(parent, r -> new VolumeCommand.MakeSymlink(parent, name, target, caller, r));
+    return changes.makeSymlink(parent, name, target, caller);
   }
 
   @Override
   public CompletionStage<Result<Attributes>> link(long inode, long newParent, Name newName) {
-    return attributes.overlaid(
-        once(newParent, r -> new VolumeCommand.Link(inode, newParent, newName, r)));
+    return attributes.overlaid(changes.link(inode, newParent, newName));
   }
 
   @Override
   public CompletionStage<Result<Done>> unlink(long parent, Name name) {
-    opener.tellCloses(parent); // a file that is closed goes faster
-    return once(parent, r -> new VolumeCommand.Unlink(parent, name, r));
+    // A file that is closed goes faster.
+    return changes.unlink(parent, name, () -> opener.tellCloses(parent));
   }
 
   @Override
@@ -383,14 +435,11 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
       return CompletableFuture.completedFuture(
           Result.failed(Errno.EINVAL, "whiteouts need a cluster whose nodes all run this version"));
     }
-    opener.tellCloses(parent); // it may replace one
     Memo memo = Memo.ofCall();
     Supplier<CompletionStage<Result<Done>>> rename =
         () ->
-            mrc.once(
-                PartitionId.ofInode(volume, parent),
-                memo,
-                r -> new VolumeCommand.Rename(parent, name, newParent, newName, mode, r));
+            changes.rename(
+                parent, name, newParent, newName, mode, memo, () -> opener.tellCloses(parent));
     return mode.mayReplace() && calls.mayHaveUnsynced(mrc.syncsLater())
         ? replaced(parent, name, newParent, newName)
             .thenCompose(
@@ -423,8 +472,10 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   /** By the master: a relaxed read may not know yet what another client has put there. */
   private CompletionStage<Result<Attributes>> lookupNow(long parent, Name name) {
-    return mrc.ask(
-        PartitionId.ofInode(volume, parent), r -> new VolumeCommand.Lookup(parent, name, r));
+    return mrc.isRelaxed()
+        ? mrc.ask(
+            PartitionId.ofInode(volume, parent), r -> new VolumeCommand.Lookup(parent, name, r))
+        : reads.lookup(parent, name);
   }
 
   @Override
@@ -603,12 +654,12 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> fsync(long handle) {
-    return calls.fsync(handle);
+    return calls.fsync(handle).thenApply(backlogs::synced);
   }
 
   @Override
   public CompletionStage<Result<Done>> fsyncDirectory(long inode) {
-    return mrc.sync(PartitionId.ofInode(volume, inode));
+    return mrc.sync(PartitionId.ofInode(volume, inode)).thenApply(backlogs::synced);
   }
 
   @Override
@@ -623,7 +674,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
                         all ->
                             content instanceof Result.Ok<Done>
                                 ? all.map(synced -> Done.DONE)
-                                : content));
+                                : content))
+        .thenApply(backlogs::synced);
   }
 
   /**

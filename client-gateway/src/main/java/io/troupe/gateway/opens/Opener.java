@@ -15,6 +15,9 @@ import io.troupe.actors.volume.CreatedFile;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.backlog.Backlogs;
+import io.troupe.gateway.backlog.ChangeCalls;
+import io.troupe.gateway.backlog.NewOpens;
 import io.troupe.gateway.content.FileContent;
 import io.troupe.gateway.content.Flush;
 import io.troupe.gateway.content.Flushing;
@@ -29,6 +32,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -37,7 +41,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * Opens files, makes those that are not there, and truncates them: an open that the MRC has counted
  * becomes a handle, or is given back. Thread-safe.
  */
-public final class Opener {
+public final class Opener implements NewOpens {
   /** A new handle, and the file's attributes as this client must see them. */
   public record Opened(long handle, Attributes attributes) {}
 
@@ -50,6 +54,7 @@ public final class Opener {
   private final OpensAtMrc opens;
   private final Closes closes;
   private final Truncates truncates;
+  private final ChangeCalls changes;
   private volatile boolean closed;
 
   /**
@@ -67,6 +72,22 @@ public final class Opener {
       Flush flush,
       Handles handles,
       ActorRef<SessionEvent> session) {
+    this(volume, cluster, mrc, clock, timer, content, flush, handles, session, Optional.empty());
+  }
+
+  /** The same of a client that may make files by itself. */
+  public Opener(
+      VolumeId volume,
+      ClusterPort cluster,
+      Mrc mrc,
+      MrcClock clock,
+      Timer timer,
+      FileContent content,
+      Flush flush,
+      Handles handles,
+      ActorRef<SessionEvent> session,
+      Optional<Backlogs> backlogs) {
+    this.changes = new ChangeCalls(volume, mrc, backlogs);
     this.volume = volume;
     this.mrc = mrc;
     this.clock = clock;
@@ -124,10 +145,38 @@ public final class Opener {
       boolean exclusive,
       boolean truncate,
       Memo memo) {
-    if (memo.before().isEmpty()) {
-      return opening(
-          since -> createAtMrc(parent, name, mode, caller, exclusive, truncate, memo, since));
-    }
+    return opening(
+        since ->
+            changes
+                .create(parent, name, mode, caller, memo)
+                .thenCompose(
+                    result ->
+                        result
+                                instanceof
+                                Result.Ok<ChangeCalls.Created>(ChangeCalls.Created created)
+                            ? switch (created) {
+                              case ChangeCalls.Created.Here(FileDescription file) ->
+                                  opened(file, since);
+                              case ChangeCalls.Created.Before(long inode) -> open(inode, false);
+                              case ChangeCalls.Created.Not not ->
+                                  memo.before().isEmpty()
+                                      ? createAtMrc(
+                                          parent, name, mode, caller, exclusive, truncate, memo,
+                                          since)
+                                      : createAgain(
+                                          parent, name, mode, caller, exclusive, truncate, memo);
+                            }
+                            : failed(result)));
+  }
+
+  private CompletionStage<Result<Opened>> createAgain(
+      long parent,
+      Name name,
+      int mode,
+      Caller caller,
+      boolean exclusive,
+      boolean truncate,
+      Memo memo) {
     // If the first time has counted an open, that went with its process.
     CompletionStage<Result<CreatedFile>> made =
         mrc.once(
@@ -258,7 +307,8 @@ public final class Opener {
   private CompletionStage<Result<FileDescription>> openAtMrc(long inode) {
     OpensAtMrc.Opening opening = opens.opening(partitionOf(inode), OptionalLong.of(inode));
     CompletionStage<Result<FileDescription>> s =
-        mrc.once(partitionOf(inode), r -> new VolumeCommand.OpenFile(inode, opens.session(), r));
+        mrc.about(inode)
+            .once(partitionOf(inode), r -> new VolumeCommand.OpenFile(inode, opens.session(), r));
     return counted(opening, s, d -> d);
   }
 
@@ -321,7 +371,7 @@ public final class Opener {
   }
 
   private CompletionStage<Result<FileDescription>> describeAtMrc(long inode) {
-    return mrc.ask(partitionOf(inode), r -> new VolumeCommand.Describe(inode, r));
+    return mrc.about(inode).ask(partitionOf(inode), r -> new VolumeCommand.Describe(inode, r));
   }
 
   /** Flushes what was written, and gives the handle up whatever that comes to. */
@@ -347,6 +397,10 @@ public final class Opener {
    * @return false where it does so already
    */
   public CompletionStage<Result<Boolean>> claimLocks(long inode, long number) {
+    return mrc.about(inode).behindDeferred(partitionOf(inode), () -> claimLocksNow(inode, number));
+  }
+
+  private CompletionStage<Result<Boolean>> claimLocksNow(long inode, long number) {
     PartitionId partition = partitionOf(inode);
     if (opens.hasLocks(partition, inode)) {
       return CompletableFuture.completedFuture(Result.ok(false));
@@ -365,10 +419,39 @@ public final class Opener {
         answer ->
             opens.locksAnswered(partition, inode, answer, asked)
                 ? CompletableFuture.completedFuture(answer.map(done -> true))
-                : claimLocks(inode, number));
+                : claimLocksNow(inode, number));
   }
 
   private void closeAtMrc(long inode) {
+    if (changes.backlogs().filter(b -> b.closes(inode)).isEmpty()) {
+      close(inode);
+    }
+  }
+
+  @Override
+  public ActorRef<SessionEvent> session() {
+    return opens.session();
+  }
+
+  @Override
+  public Consumer<Boolean> counting(long inode) {
+    OpensAtMrc.Opening opening = opens.opening(partitionOf(inode), OptionalLong.of(inode));
+    return isCounted -> {
+      if (isCounted) {
+        opens.opened(opening, inode);
+      } else {
+        opens.failed(opening);
+      }
+    };
+  }
+
+  @Override
+  public void tellCloses(PartitionId partition) {
+    closes.send(partition);
+  }
+
+  @Override
+  public void close(long inode) {
     PartitionId partition = partitionOf(inode);
     closes.add(partition, inode);
     if (closed) {

@@ -9,6 +9,7 @@ import io.troupe.gateway.delegation.Holder;
 import io.troupe.gateway.delegation.OwnChange;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /** One change or open of a client on its way, as its holder has to hear of it. */
@@ -20,9 +21,19 @@ final class HeldChange {
   private volatile Optional<VolumeCommand.OpenFile> open = Optional.empty();
   private volatile boolean isFirst = true;
 
+  private final AtomicBoolean isToCome = new AtomicBoolean(true);
+
+  /** {@link #ended} follows. */
   HeldChange(Holder holder, PartitionId partition) {
     this.holder = holder;
     this.partition = partition;
+    holder.changesToCome(1);
+  }
+
+  private void hasCome() {
+    if (isToCome.getAndSet(false)) {
+      holder.changesToCome(-1);
+    }
   }
 
   /** Before each attempt is made. */
@@ -41,7 +52,10 @@ final class HeldChange {
       case VolumeCommand.Durable(VolumeCommand.Change c) -> begins(c);
       case VolumeCommand.Change c -> begins(c);
       case VolumeCommand.BeginTruncate c -> throw new IllegalArgumentException("a File's: " + c);
+      case VolumeCommand.HandOver c ->
+          throw new IllegalArgumentException("it would wait for itself");
     }
+    hasCome();
     return attempt.heldBy(holder.id(), change.filter(OwnChange::wantsAlone).isPresent());
   }
 
@@ -55,11 +69,13 @@ final class HeldChange {
     if (change.isEmpty()) {
       change = Optional.of(holder.truncateBegins(inode));
     }
+    hasCome();
     return attempt.heldBy(holder.id(), false);
   }
 
   /** With its last answer, or without any. */
   void ended(@Nullable Result<?> result) {
+    hasCome();
     Result<?> answer = result == null ? Result.failed(Errno.EIO) : result;
     change.ifPresent(c -> holder.ended(c, answer, isFirst));
     if (open.isPresent() && stamp.isPresent()) {

@@ -16,6 +16,7 @@ import io.troupe.gateway.delegation.Holder;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.succession.Memo;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.UUID;
@@ -27,6 +28,7 @@ import java.util.function.BiFunction;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.LongStream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -51,6 +53,7 @@ public final class Mrc {
   private final ServingVolumes serving;
   private final Optional<RelaxedReads> relaxed;
   private final Supplier<Optional<Holder>> holder;
+  private final OptionalLong subject;
 
   private Mrc(
       ClusterPort cluster,
@@ -59,7 +62,9 @@ public final class Mrc {
       ChangeIds changes,
       ServingVolumes serving,
       Optional<RelaxedReads> relaxed,
-      Supplier<Optional<Holder>> holder) {
+      Supplier<Optional<Holder>> holder,
+      OptionalLong subject) {
+    this.subject = subject;
     this.cluster = cluster;
     this.retry = retry;
     this.durability = durability;
@@ -83,7 +88,8 @@ public final class Mrc {
         new ChangeIds(UUID.randomUUID()),
         new ServingVolumes(cluster, retry.timer()),
         Optional.empty(),
-        Optional::empty);
+        Optional::empty,
+        OptionalLong.empty());
   }
 
   /**
@@ -102,7 +108,8 @@ public final class Mrc {
         Optional.of(
             new RelaxedReads(
                 cluster, retry, staleness, ThreadLocalRandom.current().nextInt(1 << 16))),
-        Optional::empty);
+        Optional::empty,
+        OptionalLong.empty());
   }
 
   /** The same client with that volume, whose durability is what the directory says. */
@@ -114,7 +121,7 @@ public final class Mrc {
                 .volume(volume)
                 .flatMap(v -> v.policy().durability())
                 .orElseGet(durability);
-    return new Mrc(cluster, retry, ofVolume, changes, serving, relaxed, holder);
+    return new Mrc(cluster, retry, ofVolume, changes, serving, relaxed, holder, subject);
   }
 
   /** The same, whose questions and answers a holder hears of while it takes delegations. */
@@ -127,7 +134,46 @@ public final class Mrc {
         changes,
         serving,
         relaxed,
-        () -> who.areTaken() ? taking : Optional.empty());
+        () -> who.areTaken() ? taking : Optional.empty(),
+        subject);
+  }
+
+  /**
+   * The same for what depends on one inode, or one name, alone. All else waits until the partition
+   * has what its holder has deferred, a change until all have; this only where that concerns it.
+   *
+   * @param one see {@link io.troupe.actors.delegation.Subjects}
+   */
+  public Mrc about(long one) {
+    return new Mrc(
+        cluster, retry, durability, changes, serving, relaxed, holder, OptionalLong.of(one));
+  }
+
+  /**
+   * Asks when the partition has what is deferred, as far as that matters; EIO where it does not get
+   * it.
+   */
+  public <T> CompletionStage<Result<T>> behindDeferred(
+      PartitionId partition, Supplier<CompletionStage<Result<T>>> ask) {
+    return behindDeferred(partition, false, ask);
+  }
+
+  /**
+   * @param isChange what it asks for is to come behind all changes before it
+   */
+  private <T> CompletionStage<Result<T>> behindDeferred(
+      PartitionId partition, boolean isChange, Supplier<CompletionStage<Result<T>>> ask) {
+    Optional<Holder> by = holder.get();
+    if (by.isEmpty() || (subject.isPresent() && !by.get().isDeferred(subject.getAsLong()))) {
+      return ask.get();
+    }
+    return by.get()
+        .handOver(isChange && subject.isEmpty() ? by.get().behind() : List.of(partition.number()))
+        .thenCompose(
+            over ->
+                over instanceof Result.Failed<Done> f
+                    ? CompletableFuture.completedFuture(f.as())
+                    : ask.get());
   }
 
   /** Which begin of a Volume serves. Asks once, as who wants to know it will again. */
@@ -141,6 +187,31 @@ public final class Mrc {
     return relaxed.isPresent()
         ? relaxed.get().ask(partition, command)
         : ask(partition, command::apply);
+  }
+
+  /**
+   * The same where the answer tells of what else it is about.
+   *
+   * @param shown these subjects: with a deferred change of one it is asked once more, behind that
+   */
+  public <T> CompletionStage<Result<T>> read(
+      PartitionId partition,
+      Function<ActorRef<Result<T>>, VolumeCommand.Read> command,
+      Function<Result<T>, LongStream> shown) {
+    Optional<Holder> by = holder.get();
+    long before = by.map(Holder::handOvers).orElse(0L);
+    if (by.isEmpty() || !by.get().behind().contains(partition.number())) {
+      return read(partition, command);
+    }
+    Mrc behindAll =
+        new Mrc(
+            cluster, retry, durability, changes, serving, relaxed, holder, OptionalLong.empty());
+    return read(partition, command)
+        .thenCompose(
+            answer ->
+                shown.apply(answer).anyMatch(by.get()::isDeferred) || by.get().handOvers() != before
+                    ? behindAll.read(partition, command)
+                    : CompletableFuture.completedFuture(answer));
   }
 
   /** Whether reads may show how it was a while ago. */
@@ -164,7 +235,9 @@ public final class Mrc {
   /** For what does no harm when it is carried out twice. */
   public <T> CompletionStage<Result<T>> ask(
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
-    return noted(partition, retry.whileUnanswered(() -> attempt(partition, command)));
+    return behindDeferred(
+        partition,
+        () -> noted(partition, retry.whileUnanswered(() -> attempt(partition, command))));
   }
 
   private <T> CompletionStage<Result<T>> attempt(
@@ -239,7 +312,7 @@ public final class Mrc {
     AtomicBoolean opens = new AtomicBoolean();
     Optional<HeldChange> held = holder.get().map(h -> new HeldChange(h, partition));
     CompletionStage<Result<T>> answer =
-        named(
+        inTurn(
             partition,
             memo,
             held,
@@ -272,17 +345,18 @@ public final class Mrc {
       FileId file, Memo memo, BiFunction<Attempt, ActorRef<Result<T>>, FileCommand> command) {
     Optional<HeldChange> held = holder.get().map(h -> new HeldChange(h, file.partition()));
     CompletionStage<Result<T>> answer =
-        named(
-            file.partition(),
-            memo,
-            held,
-            attempt ->
-                cluster.askFile(
-                    file,
-                    r ->
-                        command.apply(
-                            held.map(h -> h.ofTruncate(attempt, file.inode())).orElse(attempt),
-                            r)));
+        about(file.inode())
+            .inTurn(
+                file.partition(),
+                memo,
+                held,
+                attempt ->
+                    cluster.askFile(
+                        file,
+                        r ->
+                            command.apply(
+                                held.map(h -> h.ofTruncate(attempt, file.inode())).orElse(attempt),
+                                r)));
     return answer.whenComplete((result, failure) -> answered(file.partition(), result));
   }
 
@@ -298,6 +372,15 @@ public final class Mrc {
     }
   }
 
+  private <T> CompletionStage<Result<T>> inTurn(
+      PartitionId partition,
+      Memo memo,
+      Optional<HeldChange> held,
+      Function<Attempt, CompletionStage<Result<T>>> ask) {
+    return behindDeferred(partition, true, () -> named(partition, memo, held, ask))
+        .whenComplete((result, failure) -> held.ifPresent(h -> h.ended(result)));
+  }
+
   /**
    * Names a change, and asks for it until it is answered. Whose answer did not come, or was no
    * answer, may not serve any more, or its clock be another one than it was: that is asked first.
@@ -308,7 +391,9 @@ public final class Mrc {
       Optional<HeldChange> held,
       Function<Attempt, CompletionStage<Result<T>>> ask) {
     Optional<OperationId> before =
-        memo.before().map(n -> new OperationId(new UUID(n.a(), n.b()), (int) n.c(), n.d()));
+        memo.before()
+            .filter(n -> !n.isDeferred())
+            .map(n -> new OperationId(new UUID(n.a(), n.b()), (int) n.c(), n.d()));
     Optional<OperationId> taken = before.or(changes::take);
     if (taken.isEmpty()) {
       return CompletableFuture.completedFuture(
@@ -360,7 +445,6 @@ public final class Mrc {
               if (before.isEmpty()) {
                 memo.afterwards(() -> changes.giveBack(id));
               }
-              held.ifPresent(h -> h.ended(result));
             });
   }
 
@@ -376,7 +460,9 @@ public final class Mrc {
   /** Of a file. */
   public <T> CompletionStage<Result<T>> ask(
       FileId file, Function<ActorRef<Result<T>>, FileCommand> command) {
-    return retry.whileUnanswered(() -> cluster.askFile(file, command));
+    return about(file.inode())
+        .behindDeferred(
+            file.partition(), () -> retry.whileUnanswered(() -> cluster.askFile(file, command)));
   }
 
   /**

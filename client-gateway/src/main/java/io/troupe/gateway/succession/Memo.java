@@ -15,7 +15,16 @@ public interface Memo {
   ScopedValue<Memo> OF_CALL = ScopedValue.newInstance();
 
   /** Four numbers, whose meaning is that of who has noted them. */
-  record Note(long a, long b, long c, long d) {}
+  record Note(long a, long b, long c, long d) {
+    /** Of a change that has that number in the backlog of a holder. */
+    public static Note deferred(long holder, long inode, long number) {
+      return new Note(holder, inode, -1, number);
+    }
+
+    public boolean isDeferred() {
+      return c == -1;
+    }
+  }
 
   /** To be asked before the call returns. */
   static Memo ofCall() {

@@ -25,6 +25,12 @@ public interface Succession {
   /** It changes where the cluster has given this client up. */
   Identity identity();
 
+  /**
+   * Hands over what mounts have deferred whose processes are no more. For a new mount, before
+   * anything else, by a thread that may wait.
+   */
+  void begin();
+
   /** What the MRC may not know of a handle's file. */
   Optional<Written> unreported(long handle);
 

@@ -37,7 +37,7 @@ public final class TreeWatch {
 
   private final Source source;
   private final long root;
-  private Backlog backlog;
+  private NoticeQueue backlog;
   private WatchedTree tree;
   private boolean isGone;
 
@@ -49,7 +49,7 @@ public final class TreeWatch {
   public TreeWatch(Source source, long root, Optional<String> cursor) {
     this.source = source;
     this.root = root;
-    this.backlog = new Backlog(source, root, cursor);
+    this.backlog = new NoticeQueue(source, root, cursor);
     this.tree = new WatchedTree(root);
     begin();
   }
@@ -88,7 +88,7 @@ public final class TreeWatch {
           new FileChange(
               FileChange.Kind.DELETED, "", Optional.empty(), root, Instant.now(), cursor()));
     } else if (backlog.hasGap() && changes.isEmpty()) {
-      backlog = new Backlog(source, root, Optional.empty());
+      backlog = new NoticeQueue(source, root, Optional.empty());
       tree = new WatchedTree(root);
       begin();
       changes.add(

@@ -124,7 +124,7 @@ class OperationsTest {
 
   @Test
   void saysWhatItDoesNotKnow() {
-    assertThat(kernel.ask(47, 1, new byte[56]).error()).isEqualTo(-38);
+    assertThat(kernel.ask(48, 1, new byte[56]).error()).isEqualTo(-38);
     assertThat(kernel.ask(63, 1).error()).isEqualTo(-38);
     assertThat(kernel.ask(4096, 1).error()).isEqualTo(-38);
     assertThat(kernel.ask(0, 1).error()).isEqualTo(-38);

@@ -8,7 +8,7 @@ import io.troupe.actors.volume.Attempt;
  * @param holder keeps what it has, and gets what it changes; 0 for nobody
  */
 public record Author(long holder, Waits waits) {
-  /** Of what the Volume does by itself. */
+  /** Of what the Volume does by itself, or for a client that does not say who it is. */
   public static final Author NOBODY = new Author(0, Waits.FOR_ITS_OWN);
 
   /** For which recalls the answer waits. */

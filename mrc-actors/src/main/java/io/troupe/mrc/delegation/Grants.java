@@ -1,20 +1,22 @@
 package io.troupe.mrc.delegation;
 
 import io.troupe.actors.delegation.Recall;
+import io.troupe.actors.delegation.Subjects;
 import io.troupe.actors.delegation.Term;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.Executor;
+import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -34,6 +36,9 @@ public final class Grants {
 
   /** Who is not heard of for so long is given up, though nobody waits for it. */
   private static final int SILENT_TICKS = 40;
+
+  /** Who says that it hands over is waited for beyond its term, while it says so that often. */
+  private static final int HANDING_TICKS = 6;
 
   /** Of all holders, about 30 MB; each has its share, and at least {@link #LEAST}. */
   private static final int MOST = 1 << 18;
@@ -128,6 +133,9 @@ public final class Grants {
       holder.most = c.most();
     }
     holder.renewedTick = tick;
+    if (c.handsOver()) {
+      holder.handsOverUntil = tick + HANDING_TICKS;
+    }
     c.heard().forEach(n -> Optional.ofNullable(holder.recalls.get(n)).ifPresent(Grants::heard));
     c.done().forEach(n -> Optional.ofNullable(holder.recalls.get(n)).ifPresent(this::done));
     long since = rules.contains(Rule.SHORTEN_TERMS) ? holder.owesSince(tick) : tick;
@@ -149,10 +157,12 @@ public final class Grants {
 
   public void tick() {
     tick++;
-    holders.values().stream()
-        .filter(h -> tick - h.owesSince(tick) > TERM_TICKS || tick - h.renewedTick > SILENT_TICKS)
-        .toList()
-        .forEach(this::giveUp);
+    holders.values().stream().filter(this::isOverdue).toList().forEach(this::giveUp);
+  }
+
+  private boolean isOverdue(Holder h) {
+    return tick - h.owesSince(tick) > (tick < h.handsOverUntil ? SILENT_TICKS : TERM_TICKS)
+        || tick - h.renewedTick > SILENT_TICKS;
   }
 
   private void giveUp(Holder holder) {
@@ -194,16 +204,107 @@ public final class Grants {
   }
 
   private void grant(long id, List<Long> subjects) {
+    grant(id, subjects, List.of());
+  }
+
+  private void grant(long id, List<Long> subjects, List<Long> alone) {
     Holder holder = holders.get(id);
     if (holder == null || holder.session.isEmpty()) {
       return;
     }
     subjects.forEach(subject -> holdings.add(holder, subject));
+    alone.forEach(inode -> holder.subjects.replace(inode, true));
     int most = Math.max(LEAST, Math.min(holder.most, MOST / holders.size()));
     while (holder.subjects.size() > most) {
       int some = Math.min(MAX_RECALLED, most / 4);
       takeBack(holder, Recall.Cause.ROOM, holder.subjects.keySet().stream().limit(some).toList());
     }
+  }
+
+  // ---- what is held alone
+
+  /**
+   * Gives a holder alone those inodes of which nobody else holds anything, or is about to.
+   *
+   * @return which
+   */
+  public List<Long> claim(long id, List<Long> inodes) {
+    Holder holder = holders.get(id);
+    if (holder == null || holder.session.isEmpty()) {
+      return List.of();
+    }
+    Set<Long> busy = new HashSet<>();
+    Consumer<Long> note = subject -> busy.add(Subjects.firstBeside(subject).orElse(subject));
+    changing.forEach(note);
+    for (OpenRecall r : holdings.recalls()) {
+      if (r.holder != holder || !r.isHeard) {
+        if (r.recall.cause() == Recall.Cause.ALL) {
+          return List.of();
+        }
+        r.concerned().forEach(note);
+      }
+    }
+    List<Long> free =
+        inodes.stream()
+            .filter(
+                i -> !busy.contains(i) && !busy.contains(Subjects.firstIn(i)) && isFree(holder, i))
+            .toList();
+    grant(id, free, free);
+    return free;
+  }
+
+  private boolean isFree(Holder holder, Long inode) {
+    Long names = Subjects.firstIn(inode);
+    return (holdings.of(inode).stream().allMatch(h -> h == holder)
+            || !rules.contains(Rule.CLAIM_WHAT_IS_FREE))
+        && (holders.values().stream().noneMatch(h -> h != holder && h.names.containsKey(names))
+            || !rules.contains(Rule.CLAIM_FREE_NAMES));
+  }
+
+  /**
+   * Whether somebody may have deferred changes under an earlier Volume, and not handed them over.
+   */
+  public boolean awaitsHolders() {
+    return holdings.recalls(List.of()).stream().anyMatch(r -> !r.isHeard);
+  }
+
+  /**
+   * Whether a look into a directory has to wait for who holds it alone.
+   *
+   * @param again is run when that has handed over
+   */
+  public boolean holdsBack(long reader, long directory, Runnable again) {
+    return rules.contains(Rule.LOOKUPS_ASK_THE_WRITER)
+        && waitsForWriters(reader, List.of(directory), true, again);
+  }
+
+  /** The same of a change that rests on these inodes. */
+  public boolean holdsBack(Author author, List<Long> inodes, Runnable again) {
+    return rules.contains(Rule.CHANGES_ASK_THE_WRITER)
+        && waitsForWriters(author.holder(), inodes, author.waits() != Author.Waits.FOR_NONE, again);
+  }
+
+  /**
+   * @param orUnknown also for those to whom an earlier Volume may have given anything
+   */
+  private boolean waitsForWriters(
+      long asker, List<Long> inodes, boolean orUnknown, Runnable again) {
+    askWriters(asker, inodes);
+    Wait wait = new Wait(again);
+    for (OpenRecall r : holdings.recalls(inodes)) {
+      boolean mayDefer =
+          r.recall.cause() == Recall.Cause.ALL
+              ? orUnknown
+              : !Collections.disjoint(r.recall.alone(), inodes);
+      if (mayDefer && r.holder.id != asker) {
+        wait.untilHeard(r);
+      }
+    }
+    if (wait.isForNothing()) {
+      return false;
+    }
+    wait.go();
+    return true;
   }
 
   // ---- reads
@@ -315,11 +416,10 @@ public final class Grants {
   /**
    * One operation of the batch is committed.
    *
-   * @param alone a file among the subjects that its author writes to alone from now on
+   * @param alone inodes among the subjects that its author holds alone from now on
    * @return runs its answers when they may be given; to be used at once
    */
-  public Executor changed(
-      Author author, List<Long> subjects, OptionalLong alone, boolean succeeded) {
+  public Executor changed(Author author, List<Long> subjects, List<Long> alone, boolean succeeded) {
     if (isIdle()) {
       return Runnable::run;
     }
@@ -331,11 +431,7 @@ public final class Grants {
           .filter(r -> r.recall.cause() != Recall.Cause.ALL)
           .forEach(r -> holdings.tellOf(r, subjects));
     }
-    grant(author.holder(), subjects);
-    Holder holder = holders.get(author.holder());
-    if (holder != null && alone.isPresent() && subjects.contains(alone.getAsLong())) {
-      holder.subjects.replace(alone.getAsLong(), true);
-    }
+    grant(author.holder(), subjects, subjects.isEmpty() ? List.of() : alone);
     boolean untilDone =
         succeeded && rules.contains(subjects.isEmpty() ? Rule.REPEATS_WAIT : Rule.CHANGES_WAIT);
     return (awaited.isEmpty() && unheard.isEmpty()) || author.waits() == Author.Waits.FOR_NONE

@@ -1,6 +1,7 @@
 package io.troupe.mrc.delegation;
 
 import io.troupe.actors.session.SessionEvent;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -16,8 +17,11 @@ final class Holder {
   /** Shared by all subjects that nobody else holds. */
   final List<Holder> sole = List.of(this);
 
-  /** True of files that it writes to alone. What was asked for least lately comes first. */
+  /** True of those that it holds alone. What was asked for least lately comes first. */
   final Map<Long, Boolean> subjects = new LinkedHashMap<>(16, 0.75f, true);
+
+  /** How many of them are names, by {@link Subjects#firstBeside}. */
+  final Map<Long, Integer> names = new HashMap<>();
 
   /** The oldest first. */
   final SequencedMap<Long, OpenRecall> recalls = new LinkedHashMap<>();
@@ -29,6 +33,9 @@ final class Holder {
   long number = Long.MIN_VALUE;
   long renewedTick;
   int most;
+
+  /** Until then it is known to be at work on a recall. */
+  long handsOverUntil;
 
   Holder(long id, long term, long tick) {
     this.id = id;

@@ -1,6 +1,7 @@
 package io.troupe.mrc.delegation;
 
 import io.troupe.actors.delegation.Recall;
+import io.troupe.actors.delegation.Subjects;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -23,7 +24,7 @@ final class Holdings {
     return holders.getOrDefault(subject, List.of());
   }
 
-  /** Who writes to it alone; nobody else holds it then. */
+  /** Who holds it alone; nobody else holds it then. */
   Optional<Holder> writer(Long subject) {
     List<Holder> all = of(subject);
     return all.size() == 1 && all.getFirst().subjects.getOrDefault(subject, false)
@@ -33,20 +34,24 @@ final class Holdings {
 
   void add(Holder holder, Long subject) {
     if (holder.subjects.putIfAbsent(subject, false) == null) {
+      Subjects.firstBeside(subject).ifPresent(first -> holder.names.merge(first, 1, Integer::sum));
       holders.merge(
           subject, holder.sole, (some, one) -> Stream.concat(some.stream(), one.stream()).toList());
     }
   }
 
-  /** Whether it wrote to it alone. */
+  /** Whether it held it alone. */
   boolean remove(Holder holder, Long subject) {
     unlist(holder, subject);
+    Subjects.firstBeside(subject)
+        .ifPresent(first -> holder.names.computeIfPresent(first, (f, n) -> n > 1 ? n - 1 : null));
     return Objects.equals(holder.subjects.remove(subject), true);
   }
 
   void removeAll(Holder holder) {
     holder.subjects.keySet().forEach(subject -> unlist(holder, subject));
     holder.subjects.clear();
+    holder.names.clear();
   }
 
   private void unlist(Holder holder, Long subject) {

@@ -16,6 +16,14 @@ public enum Rule {
   READS_WAIT_FOR_THE_BATCH,
   /** Who writes alone tells how far before others look. */
   ASK_THE_WRITER,
+  /** So does who holds a directory alone, before others look for a name in it. */
+  LOOKUPS_ASK_THE_WRITER,
+  /** And before a change rests on what it holds. */
+  CHANGES_ASK_THE_WRITER,
+  /** Nobody gets alone what another holds. */
+  CLAIM_WHAT_IS_FREE,
+  /** Nor a directory in which another holds a name. */
+  CLAIM_FREE_NAMES,
   /** A Volume that begins anew recalls all from those whom the records name. */
   RECALL_ALL_AT_BEGIN,
   /** Who does not answer a recall gets no more time than it has. */

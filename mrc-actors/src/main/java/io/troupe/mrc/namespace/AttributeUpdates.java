@@ -4,8 +4,8 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
-import io.troupe.actors.fs.FileType;
 import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.AttributeRules;
 
 /** What chmod, chown and utimens change. */
 record AttributeUpdates(TreeChange tree, FileTime now) {
@@ -25,24 +25,12 @@ record AttributeUpdates(TreeChange tree, FileTime now) {
           "a directory can say that new files have 1 to 7 replicas, inode %d not %d"
               .formatted(inode, change.newFileReplicas()));
     }
-    int mode = change.clearPrivileges() ? ModeBits.withoutPrivileges(a.mode()) : a.mode();
-    if (change.clearSetGid() && !a.isDirectory()) {
-      mode &= ~ModeBits.SET_GID;
-    }
+    Attributes next = AttributeRules.changed(a, change, now);
     if (change.mode().isPresent()) {
-      mode = (mode & FileType.MASK) | (change.mode().getAsInt() & FileType.PERMISSION_MASK);
-      int wanted = mode;
       tree.xattr(inode, Acl.ACCESS)
           .flatMap(Acl::decode)
-          .ifPresent(acl -> tree.putXattr(inode, Acl.ACCESS, acl.withMode(wanted).encode()));
+          .ifPresent(acl -> tree.putXattr(inode, Acl.ACCESS, acl.withMode(next.mode()).encode()));
     }
-    Attributes next =
-        a.withMode(mode)
-            .withOwner(change.uid().orElse(a.uid()), change.gid().orElse(a.gid()))
-            .withTimes(
-                change.atime().orElse(a.atime()),
-                change.mtime().orElse(a.mtime()),
-                ctime(a, change));
     InodeRecord changed = r.with(next);
     tree.put(
         change.newFileReplicas() == 0
@@ -56,11 +44,5 @@ record AttributeUpdates(TreeChange tree, FileTime now) {
 
   private static boolean isPossible(int replicas) {
     return replicas >= 1 && replicas <= MAX_REPLICAS;
-  }
-
-  /** One that is given, as by who only notes an access, takes no later change back. */
-  private FileTime ctime(Attributes a, AttributeChange change) {
-    FileTime given = change.ctime().orElse(now);
-    return change.ctime().isPresent() && given.compareTo(a.ctime()) < 0 ? a.ctime() : given;
   }
 }

@@ -1,5 +1,6 @@
 package io.troupe.mrc.namespace;
 
+import io.troupe.actors.delegation.Reserved;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -8,22 +9,18 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.XLocSet;
-import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.AttributeRules;
 import io.troupe.actors.volume.CreatedFile;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FilePlacement;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
 /** New names: of new inodes, and further ones of those that are there. */
 record Creation(
     TreeChange tree, FileTime now, FilePlacement placement, DirectoryPlacement directories) {
-  /** As ext4 has it. */
-  static final int MAX_LINKS = 65_000;
-
-  /** PATH_MAX of {@code limits.h} less the final NUL. */
-  static final int MAX_TARGET_BYTES = 4095;
-
   Creation with(DirectoryPlacement others) {
     return new Creation(tree, now, placement, others);
   }
@@ -95,7 +92,7 @@ record Creation(
     if (target.length == 0) {
       return Result.failed(Errno.ENOENT);
     }
-    if (target.length > MAX_TARGET_BYTES) {
+    if (target.length > AttributeRules.MAX_TARGET_BYTES) {
       return Result.failed(Errno.ENAMETOOLONG);
     }
     return make(parent, name, FileType.SYMLINK.bits() | 0777, 0, caller, Optional.of(target))
@@ -104,6 +101,20 @@ record Creation(
 
   private Result<InodeRecord> make(
       long parent, Name name, int mode, int rdev, Caller caller, Optional<byte[]> target) {
+    return make(parent, name, mode, rdev, caller, target, OptionalLong.empty());
+  }
+
+  /**
+   * @param reserved its number, where it has one
+   */
+  Result<InodeRecord> make(
+      long parent,
+      Name name,
+      int mode,
+      int rdev,
+      Caller caller,
+      Optional<byte[]> target,
+      OptionalLong reserved) {
     FileType type = FileType.ofMode(mode);
     boolean isNamed = type != FileType.REGULAR || !name.equals(Name.NONE);
     Result<InodeRecord> free = isNamed ? freeName(parent, name) : takingDirectory(parent);
@@ -120,7 +131,7 @@ record Creation(
       return Result.failed(Errno.EXDEV, name + " in directory " + parent);
     }
     Head head = tree.head().orElseThrow();
-    long inode = ((long) tree.partition.number() << PartitionId.INODE_BITS) | head.nextSerial();
+    long inode = reserved.orElse(tree.inodeOf(head.nextSerial()));
     Optional<XLocSet> xlocs = Optional.empty();
     if (type == FileType.REGULAR) {
       switch (placement.place(inode, directory.newFileReplicas())) {
@@ -133,21 +144,18 @@ record Creation(
     Optional<Acl.Made> acl =
         inherited.flatMap(Acl::decode).map(a -> a.ofNew(mode | caller.masked()));
     int ownMode = acl.map(Acl.Made::mode).orElse(mode);
+    Attributes attributes =
+        AttributeRules.made(
+            directory.attributes(),
+            inode,
+            ownMode,
+            rdev,
+            caller,
+            target.map(t -> t.length).orElse(0),
+            now);
     InodeRecord made =
         new InodeRecord(
-            new Attributes(
-                inode,
-                isDirectory ? directory.modeOfSubdirectory(ownMode) : ownMode,
-                isDirectory ? 2 : isNamed ? 1 : 0,
-                caller.uid(),
-                directory.groupOfNew(caller),
-                rdev,
-                target.map(t -> (long) t.length).orElse(0L),
-                0,
-                now,
-                now,
-                now,
-                Optional.of(now)),
+            isNamed ? attributes : attributes.withLinks(0),
             isDirectory ? parent : 0,
             OptionalLong.empty(),
             xlocs,
@@ -165,8 +173,27 @@ record Creation(
     if (isDirectory) {
       inherited.ifPresent(a -> tree.putXattr(inode, Acl.DEFAULT, a));
     }
-    tree.put(head.serialTaken().counted(1, 0));
+    tree.put((reserved.isPresent() ? head : head.serialTaken()).counted(1, 0));
     return Result.ok(made);
+  }
+
+  /** Numbers for inodes that a holder makes by itself. */
+  Result<Reserved> reserve(int count) {
+    Optional<Head> head = tree.head().filter(h -> !h.removing());
+    if (head.isEmpty()) {
+      return Result.failed(Errno.ENOENT, "the volume is being removed");
+    }
+    long first = tree.inodeOf(head.get().nextSerial());
+    List<XLocSet> places = new ArrayList<>(count);
+    while (places.size() < count) {
+      Result<XLocSet> place = placement.place(first + places.size(), 0);
+      if (place instanceof Result.Failed<XLocSet> f) {
+        return f.as();
+      }
+      places.add(place.orThrow());
+    }
+    tree.put(head.get().serialsPassed(count, head.get().mayLose()));
+    return Result.ok(new Reserved(first, places, now));
   }
 
   /** The directory, if something can be made there. */
@@ -214,7 +241,9 @@ record Creation(
     if (r.attributes().nlink() == 0 && !tree.isUnnamed(r.attributes().inode())) {
       return Optional.of(Errno.ENOENT);
     }
-    return r.attributes().nlink() >= MAX_LINKS ? Optional.of(Errno.EMLINK) : Optional.empty();
+    return r.attributes().nlink() >= AttributeRules.MAX_LINKS
+        ? Optional.of(Errno.EMLINK)
+        : Optional.empty();
   }
 
   /** One more name, perhaps the first. */

@@ -16,6 +16,19 @@ final class Effects {
   /** Made when the operation has ended, and all its inodes are there. */
   private final List<BiFunction<Tree, FileTime, Notice>> notices = new ArrayList<>();
 
+  private final List<Long> looks = new ArrayList<>();
+
+  void lookedAt(long inode) {
+    looks.add(inode);
+  }
+
+  /** The inodes that were read since this was last asked. */
+  List<Long> takeLooks() {
+    List<Long> all = List.copyOf(looks);
+    looks.clear();
+    return all;
+  }
+
   void subject(long subject) {
     subjects.add(subject);
   }
@@ -42,10 +55,15 @@ final class Effects {
     notices.add((tree, now) -> new Notice.Status(now, inode));
   }
 
+  /** What was done so far was done at that time. */
+  void announce(Tree tree, FileTime at, Feed feed) {
+    notices.forEach(notice -> feed.add(() -> notice.apply(tree, at)));
+    notices.clear();
+  }
+
   /** Ends the operation; returns its {@link Subjects}. */
   List<Long> end(Tree tree, FileTime now, Feed feed) {
-    notices.forEach(notice -> feed.add(() -> notice.apply(tree, now)));
-    notices.clear();
+    announce(tree, now, feed);
     List<Long> all = List.copyOf(subjects);
     subjects.clear();
     return all;

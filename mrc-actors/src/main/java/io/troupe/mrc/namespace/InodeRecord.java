@@ -1,10 +1,10 @@
 package io.troupe.mrc.namespace;
 
 import io.troupe.actors.fs.Attributes;
-import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.volume.AttributeRules;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.PendingCut;
 import java.util.Optional;
@@ -59,33 +59,17 @@ record InodeRecord(
 
   /** Something about the inode itself has changed, perhaps its number of names. */
   InodeRecord linked(int change, FileTime now) {
-    Attributes a = attributes;
-    return with(a.withLinks(a.nlink() + change).withTimes(a.atime(), a.mtime(), now));
+    return with(AttributeRules.linked(attributes, change, now));
   }
 
   /** A directory whose entries have changed. */
   InodeRecord touched(int linkChange, FileTime now) {
-    Attributes a = attributes;
-    return with(a.withLinks(a.nlink() + linkChange).withTimes(a.atime(), now, now));
+    return with(AttributeRules.touched(attributes, linkChange, now));
   }
 
   /** How deep a directory lies: 0 for the root, 1 for those in it, 2 for all others. */
   int depth() {
     return attributes.inode() == FileId.ROOT_INODE ? 0 : parent == FileId.ROOT_INODE ? 1 : 2;
-  }
-
-  /** The group of what somebody makes in this directory. */
-  int groupOfNew(Caller caller) {
-    return hasSetGid() ? attributes.gid() : caller.gid();
-  }
-
-  /** Set-group-id of a directory is that of those made in it, too. */
-  int modeOfSubdirectory(int mode) {
-    return hasSetGid() ? mode | ModeBits.SET_GID : mode;
-  }
-
-  private boolean hasSetGid() {
-    return (attributes.mode() & ModeBits.SET_GID) != 0;
   }
 
   boolean isDirectory() {

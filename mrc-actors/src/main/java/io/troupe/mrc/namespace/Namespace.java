@@ -14,6 +14,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.VolumeUsage;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.AttributeRules;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.FilesFound;
@@ -169,9 +170,9 @@ public final class Namespace {
                 new Share.Make(
                     directories.place(p.depth(), parent, name),
                     parent,
-                    p.modeOfSubdirectory(mode),
+                    AttributeRules.modeOfSubdirectory(p.attributes(), mode),
                     caller.uid(),
-                    p.groupOfNew(caller),
+                    AttributeRules.groupOfNew(p.attributes(), caller),
                     p.newFileReplicas()));
   }
 
@@ -269,6 +270,23 @@ public final class Namespace {
   /** Whether somebody may have locks of a file. */
   public boolean isLocked(long inode) {
     return tree.isLocked(inode);
+  }
+
+  /**
+   * Whether a holder could tell by itself what changes of an inode come to: no transaction concerns
+   * it, and in a directory nothing is inherited, nor put into another partition.
+   */
+  public boolean isForeseeable(long inode, DirectoryPlacement directories) {
+    Optional<InodeRecord> found = tree.inode(inode);
+    if (found.isEmpty() || tree.isHeldOrWithin(inode)) {
+      return false;
+    }
+    InodeRecord r = found.get();
+    return !r.isDirectory()
+        || (r.newFileReplicas() == 0
+            && !directories.spreads(r.depth())
+            && tree.xattr(inode, Acl.DEFAULT).isEmpty()
+            && tree.takesNames());
   }
 
   /** Who may have delegations. */

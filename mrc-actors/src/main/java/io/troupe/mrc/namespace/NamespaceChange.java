@@ -3,6 +3,9 @@ package io.troupe.mrc.namespace;
 import io.troupe.actors.across.Share;
 import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.across.Vote;
+import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.delegation.Reserved;
+import io.troupe.actors.delegation.Taken;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -21,12 +24,14 @@ import io.troupe.actors.volume.CreatedFile;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FilePlacement;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
@@ -117,6 +122,25 @@ public final class NamespaceChange {
    */
   public List<Long> ended() {
     return tree.effects().end(tree, now, feed);
+  }
+
+  /** The inodes that were read since this was last asked: what was done rests on them. */
+  public List<Long> takeLooks() {
+    return tree.effects().takeLooks();
+  }
+
+  /** See {@link VolumeCommand.Reserve}. */
+  public Result<Reserved> reserve(int count) {
+    return creation.reserve(count);
+  }
+
+  /**
+   * See {@link VolumeCommand.HandOver}.
+   *
+   * @param each is told of those that are carried out now
+   */
+  public Result<Taken> take(VolumeCommand.HandOver changes, Consumer<Deferred> each) {
+    return new Taking(tree, removal, feed).take(changes, now, each);
   }
 
   /** Remembers that somebody may have delegations; ENOENT where the volume is not to stay. */

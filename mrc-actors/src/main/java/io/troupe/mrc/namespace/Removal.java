@@ -5,6 +5,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.XLocSet;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -18,8 +19,8 @@ final class Removal {
   private final TreeChange tree;
   private final FileTime now;
   private final LongPredicate mayBeOpen;
-  private final List<Long> unlinked = new ArrayList<>();
-  private final List<Tree.Garbage> discarded = new ArrayList<>();
+  private final List<Long> unlinked;
+  private final List<Tree.Garbage> discarded;
 
   /**
    * Makes one.
@@ -27,9 +28,25 @@ final class Removal {
    * @param mayBeOpen whether somebody may have a file open, beside those whose entity knows
    */
   Removal(TreeChange tree, FileTime now, LongPredicate mayBeOpen) {
+    this(tree, now, mayBeOpen, new ArrayList<>(), new ArrayList<>());
+  }
+
+  private Removal(
+      TreeChange tree,
+      FileTime now,
+      LongPredicate mayBeOpen,
+      List<Long> unlinked,
+      List<Tree.Garbage> discarded) {
     this.tree = tree;
     this.now = now;
     this.mayBeOpen = mayBeOpen;
+    this.unlinked = unlinked;
+    this.discarded = discarded;
+  }
+
+  /** The same at another moment. */
+  Removal at(FileTime moment) {
+    return new Removal(tree, moment, mayBeOpen, unlinked, discarded);
   }
 
   /** Regular files that lost their last name so far and may be open. */
@@ -160,13 +177,13 @@ final class Removal {
   /** A regular file that nobody can reach any more. */
   private void discard(InodeRecord r) {
     long inode = r.attributes().inode();
-    r.xlocs()
-        .ifPresent(
-            x -> {
-              tree.addGarbage(inode, x);
-              discarded.add(new Tree.Garbage(inode, x));
-            });
+    r.xlocs().ifPresent(x -> discardContent(inode, x));
     removeInode(r);
+  }
+
+  void discardContent(long inode, XLocSet xlocs) {
+    tree.addGarbage(inode, xlocs);
+    discarded.add(new Tree.Garbage(inode, xlocs));
   }
 
   /** Its File entity may count opens from now on. */

@@ -7,7 +7,6 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.RenameMode;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -82,7 +81,7 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
   /** Root's, who alone may ask for one. */
   private long makeWhiteout() {
     Head head = tree.head().orElseThrow();
-    long inode = ((long) tree.partition.number() << PartitionId.INODE_BITS) | head.nextSerial();
+    long inode = tree.inodeOf(head.nextSerial());
     tree.put(
         new InodeRecord(
             new Attributes(

@@ -7,6 +7,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.volume.AttributeRules;
 import io.troupe.actors.volume.FileDescription;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -23,7 +24,7 @@ record Sizes(TreeChange tree, FileTime now) {
       return Namespace.failure(found);
     }
     Attributes a = r.attributes();
-    int mode = clearPrivileges ? ModeBits.withoutPrivileges(a.mode()) : a.mode();
+    Attributes plain = clearPrivileges ? AttributeRules.withoutPrivileges(a) : a;
     if (epoch != a.truncateEpoch() && r.pendingCut().isPresent()) {
       return Result.failed(Errno.EAGAIN, "an OSD has still to cut what was written then");
     }
@@ -33,56 +34,14 @@ record Sizes(TreeChange tree, FileTime now) {
     }
     if (epoch != a.truncateEpoch()) {
       // What was written then was cut, later than it was written.
-      Attributes same = a.withMode(mode);
-      if (mode != a.mode()) {
-        tree.put(r.with(same));
+      if (plain.mode() != a.mode()) {
+        tree.put(r.with(plain));
       }
-      return Result.ok(same);
+      return Result.ok(plain);
     }
-    long size = Math.max(a.sizeBytes(), sizeBytes);
-    FileTime written = mtime.filter(t -> !isOverwritten(a, t)).orElse(a.mtime());
-    // A size alone is reported only where it grows. So whatever else comes is a write, though its
-    // time be that of another one, or left out since one was set by hand.
-    boolean isWrite = size == a.sizeBytes() || mtime.filter(t -> !t.equals(a.mtime())).isPresent();
-    Attributes next = written(a.withMode(mode).withSize(size, epoch), written, isWrite);
+    Attributes next = AttributeRules.reported(plain, sizeBytes, mtime, now);
     resized(r, r.with(next));
     return Result.ok(next);
-  }
-
-  /**
-   * Several clients write, and each tells of it when it comes to that: the last write counts. A
-   * time that was set by hand may lie ahead, and any write comes after it.
-   */
-  private boolean isOverwritten(Attributes a, FileTime written) {
-    return written.compareTo(a.mtime()) < 0
-        && a.mtime().compareTo(a.ctime()) <= 0
-        && a.mtime().seconds() <= now.seconds() + 1;
-  }
-
-  /**
-   * Who copies what has changed must see each write by one of both times, in whatever order writes
-   * are told, and by whichever clock they were made.
-   *
-   * @param isWrite false where a size alone is reported, with the time that its client knows: that
-   *     may be set ahead of all clocks
-   */
-  private Attributes written(Attributes a, FileTime mtime, boolean isWrite) {
-    if (!isWrite) {
-      return a;
-    }
-    FileTime ctime = a.ctime();
-    if (mtime.compareTo(ctime) > 0 && !mtime.equals(a.mtime())) {
-      ctime = mtime;
-    } else {
-      ctime = now.compareTo(ctime) > 0 ? now : justAfter(ctime);
-    }
-    return a.withTimes(a.atime(), mtime, ctime);
-  }
-
-  private static FileTime justAfter(FileTime t) {
-    return t.nanos() < 999_999_999
-        ? new FileTime(t.seconds(), t.nanos() + 1)
-        : new FileTime(t.seconds() + 1, 0);
   }
 
   /**

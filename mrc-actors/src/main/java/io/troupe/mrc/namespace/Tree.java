@@ -43,6 +43,10 @@ public class Tree {
     return PartitionId.numberOf(inode) == partition.number();
   }
 
+  long inodeOf(long serial) {
+    return ((long) partition.number() << PartitionId.INODE_BITS) | serial;
+  }
+
   Optional<Head> head() {
     return records.get(Table.HEAD, keys.head(partition)).map(Head::decode);
   }

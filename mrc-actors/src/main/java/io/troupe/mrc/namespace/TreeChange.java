@@ -31,6 +31,12 @@ final class TreeChange extends Tree {
     return effects;
   }
 
+  @Override
+  Optional<InodeRecord> inode(long inode) {
+    effects.lookedAt(inode);
+    return super.inode(inode);
+  }
+
   void put(InodeRecord r) {
     effects.subject(r.attributes().inode());
     putUnseen(r);

@@ -23,8 +23,13 @@ public record ByLevels(int partitions, int levels) implements DirectoryPlacement
   }
 
   @Override
+  public boolean spreads(int depth) {
+    return depth < levels && partitions > 1;
+  }
+
+  @Override
   public int place(int depth, long parent, Name name) {
-    if (depth >= levels || partitions == 1) {
+    if (!spreads(depth)) {
       return PartitionId.numberOf(parent);
     }
     long h = parent * 0x9e3779b97f4a7c15L + Arrays.hashCode(name.bytes());

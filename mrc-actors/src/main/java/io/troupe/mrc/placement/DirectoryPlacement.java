@@ -17,4 +17,9 @@ public interface DirectoryPlacement {
    * @param depth how deep the parent lies: 0 for the root, 1 for those in it, 2 for all others
    */
   int place(int depth, long parent, Name name);
+
+  /** Whether one that is made so deep may come into another partition than its parent. */
+  default boolean spreads(int depth) {
+    return !equals(WITH_PARENT);
+  }
 }

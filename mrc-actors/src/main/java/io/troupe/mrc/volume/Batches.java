@@ -276,11 +276,11 @@ final class Batches {
           new NamespaceChange(
               partition, overlay, FileTime.of(now), placing, directories, openers::mayBeOpen);
       List<QueuedChange<?>> batch = new ArrayList<>();
-      boolean damaged = false;
+      boolean spoilt = false;
       List<Runnable> batchAnswers = new ArrayList<>();
       boolean reclaims = true;
       boolean sync = lag.begin(change);
-      while (!damaged
+      while (!spoilt
           && batch.size() < settings.maxBatch()
           && overlay.bytes() < tenure.batchBytes()
           && !pending.isEmpty()) {
@@ -290,18 +290,27 @@ final class Batches {
           operation.fail(Errno.EAGAIN, standsStill());
           continue;
         }
+        Optional<Runnable> answer = Optional.empty();
         try {
-          batchAnswers.add(operation.apply(change, room, grants, this::guarded));
+          answer = operation.apply(change, room, grants, this::guarded, () -> resume(operation));
+          if (answer.isEmpty()) {
+            attempts.waits(operation);
+            beginAnew(batch);
+          }
         } catch (StoreException e) {
-          damaged = true;
-          beginAnewWithout(operation, batch, damage.met(e));
+          beginAnew(batch);
+          operation.fail(tenure.handsOver() ? Errno.EAGAIN : Errno.EIO, damage.met(e));
+        }
+        if (answer.isEmpty()) {
+          spoilt = true;
           continue;
         }
+        batchAnswers.add(answer.get());
         batch.add(operation);
         reclaims &= room != Room.THERE || operation.reclaims(); // a refusal takes no room
         sync |= operation.syncs();
       }
-      if (damaged) {
+      if (spoilt) {
         continue;
       }
       for (long inode : change.unlinked()) {
@@ -326,14 +335,19 @@ final class Batches {
     }
   }
 
-  /** It may have changed something before it met a record that cannot be read. */
-  private void beginAnewWithout(QueuedChange<?> failed, List<QueuedChange<?>> others, String why) {
+  /** Who held alone what it rests on has handed over. */
+  private void resume(QueuedChange<?> operation) {
+    pending.add(operation);
+    next();
+  }
+
+  /** Another one has changed something before it met a record that is not to be had now. */
+  private void beginAnew(List<QueuedChange<?>> others) {
     for (QueuedChange<?> operation : others.reversed()) {
       attempts.waits(operation);
       pending.addFirst(operation);
     }
     ended();
-    failed.fail(tenure.handsOver() ? Errno.EAGAIN : Errno.EIO, why);
   }
 
   private static List<RecordChange> changesOf(Overlay overlay) {

@@ -11,7 +11,6 @@ import io.troupe.mrc.delegation.Author;
 import io.troupe.mrc.namespace.NamespaceChange;
 import io.troupe.mrc.namespace.Replay;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -20,9 +19,10 @@ import org.apache.pekko.actor.typed.ActorRef;
 final class ChangeRules {
   private final Opens opens;
   private final Neighbours neighbours;
-  private final TouchedFiles touched = new TouchedFiles();
+  private final TouchedFiles touched;
 
-  ChangeRules(Opens opens, Neighbours neighbours) {
+  ChangeRules(Opens opens, Neighbours neighbours, TouchedFiles touched) {
+    this.touched = touched;
     this.opens = opens;
     this.neighbours = neighbours;
   }
@@ -44,7 +44,7 @@ final class ChangeRules {
                           opens.created(c, attempt, result, recalled);
                         }
                       })
-                  .writing(made -> OptionalLong.of(made.file().attributes().inode())),
+                  .writing(made -> made.file().attributes().inode()),
               attempt,
               Replay.CREATED);
       case VolumeCommand.MakeNode c ->
@@ -117,8 +117,8 @@ final class ChangeRules {
     return c.handsBack()
         ? reclaiming(report, c, c.replyTo(), attempt, Replay.ATTRIBUTES)
             .by(new Author(attempt.map(Attempt::holder).orElse(0L), Author.Waits.FOR_NONE))
-        : growing(report, c, c.replyTo(), attempt, Replay.ATTRIBUTES)
-            .writing(a -> OptionalLong.of(c.inode()));
+            .regardless()
+        : growing(report, c, c.replyTo(), attempt, Replay.ATTRIBUTES).writing(a -> c.inode());
   }
 
   private Result<Attributes> reportSize(
@@ -171,6 +171,6 @@ final class ChangeRules {
 
   private static <T> QueuedChange<T> once(
       QueuedChange<T> operation, Optional<Attempt> attempt, Replay<T> replay) {
-    return attempt.map(a -> operation.once(a, replay)).orElse(operation);
+    return attempt.map(a -> operation.once(a, replay)).orElseGet(() -> operation.by(Author.NOBODY));
   }
 }

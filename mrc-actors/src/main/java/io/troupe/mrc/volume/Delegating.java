@@ -120,6 +120,9 @@ final class Delegating implements Grants.Port {
 
   /** See {@link Grants#admits}; a listing shows more, see {@link #lists}. */
   boolean admits(long reader, VolumeCommand.Read read, Runnable again) {
+    if (read instanceof VolumeCommand.Lookup c && grants.holdsBack(reader, c.parent(), again)) {
+      return false;
+    }
     return grants.isIdle() || grants.admits(reader, subjects(read), again);
   }
 

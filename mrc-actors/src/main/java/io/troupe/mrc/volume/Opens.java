@@ -4,6 +4,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.Attempt;
@@ -280,6 +281,34 @@ final class Opens implements Batches.Openers {
             failure == null && open instanceof Result.Ok<FileDescription>
                 ? result
                 : Result.failed(Errno.EAGAIN, "the file's entity does not answer"));
+  }
+
+  /** Whether more opens can be counted here. */
+  boolean hasRoom() {
+    return !openCounts.isFull();
+  }
+
+  /** The batch being built makes files that a holder has open. */
+  void areAboutToBe(List<Long> inodes) {
+    creating.addAll(inodes);
+  }
+
+  /**
+   * It is durable. They are counted beyond the limit, too: no more are made until there is room.
+   */
+  void handedOver(VolumeCommand.HandOver c, Optional<OperationId> id, List<Long> made) {
+    made.forEach(grace::made);
+    if (c.opens().isEmpty() || !attempts.countsOpen(id)) {
+      return;
+    }
+    for (long inode : c.opens()) {
+      if (namespace.attributes(inode) instanceof Result.Ok<Attributes>(Attributes a)) {
+        openCounts.open(inode, c.session());
+        if (a.nlink() == 0) {
+          nameless.add(inode);
+        }
+      }
+    }
   }
 
   /** Somebody waits for a cut of the file that is pending. */

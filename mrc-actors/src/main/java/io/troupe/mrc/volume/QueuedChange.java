@@ -13,11 +13,11 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.ToLongFunction;
 
 /**
  * One change that waits for its batch, and who is to be told of its outcome once that is durable.
@@ -36,7 +36,10 @@ final class QueuedChange<T> {
   private Optional<Asked<T>> asked = Optional.empty();
   private Instant askedAt = Instant.MAX;
   private Author author = Author.NOBODY;
-  private Function<T, OptionalLong> written = value -> OptionalLong.empty();
+  private Function<T, List<Long>> alone = value -> List.of();
+
+  /** What the Volume does by itself, it does whatever holders have deferred. */
+  private boolean yields;
 
   /** Each is told at once, and tells others by the executor. */
   private final List<BiConsumer<Result<T>, Executor>> answers = new ArrayList<>(1);
@@ -62,6 +65,12 @@ final class QueuedChange<T> {
     return new QueuedChange<>(change, answer, false);
   }
 
+  /** The same where it is accepted on a full disk. */
+  static <T> QueuedChange<T> reclaimingAndOpening(
+      Function<NamespaceChange, Result<T>> change, BiConsumer<Result<T>, Executor> answer) {
+    return new QueuedChange<>(change, answer, true);
+  }
+
   private static <T> BiConsumer<Result<T>, Executor> afterRecalls(Consumer<Result<T>> answer) {
     return (result, recalled) -> recalled.execute(() -> answer.accept(result));
   }
@@ -80,13 +89,29 @@ final class QueuedChange<T> {
 
   QueuedChange<T> by(Author who) {
     author = who;
+    yields = true;
+    return this;
+  }
+
+  /** The same, carried out though others hold alone what it rests on. */
+  QueuedChange<T> regardless() {
+    yields = false;
+    return this;
+  }
+
+  /** The same, after which its author holds some of what it has changed alone. */
+  QueuedChange<T> leaving(Function<T, List<Long>> inodes) {
+    alone = inodes;
     return this;
   }
 
   /** The same, of a client that writes to a file, and may want to do so alone. */
-  QueuedChange<T> writing(Function<T, OptionalLong> file) {
-    written = file;
-    return this;
+  QueuedChange<T> writing(ToLongFunction<T> file) {
+    return leaving(
+        value ->
+            asked.filter(a -> a.attempt().alone()).isPresent()
+                ? List.of(file.applyAsLong(value))
+                : List.of());
   }
 
   /** The same, answered when it is on the disk, with all that was acknowledged before it. */
@@ -169,8 +194,15 @@ final class QueuedChange<T> {
    *
    * @param room for what needs it
    * @param guarded runs an answer that may read records
+   * @param again is run when it may be tried anew
+   * @return empty where a holder has to hand over first: the overlay is of no use then
    */
-  Runnable apply(NamespaceChange namespace, Room room, Grants grants, Consumer<Runnable> guarded) {
+  Optional<Runnable> apply(
+      NamespaceChange namespace,
+      Room room,
+      Grants grants,
+      Consumer<Runnable> guarded,
+      Runnable again) {
     Function<NamespaceChange, Result<T>> possible =
         room == Room.THERE || reclaims ? change : n -> room.refusal();
     // An attempt before may have been carried out while there was room.
@@ -179,26 +211,27 @@ final class QueuedChange<T> {
             ? namespace.once(asked.get().attempt(), asked.get().replay(), possible)
             : possible.apply(namespace);
     List<Long> subjects = namespace.ended();
+    List<Long> looks = namespace.takeLooks();
+    if (yields && grants.holdsBack(author, looks, again)) {
+      return Optional.empty();
+    }
     grants.changing(subjects);
-    return () -> {
-      Executor recalled =
-          isInterim(result)
-              ? Runnable::run
-              : grants.changed(author, subjects, alone(result), result instanceof Result.Ok<T>);
-      answer(result, answer -> recalled.execute(() -> guarded.accept(answer)));
-    };
+    return Optional.of(
+        () -> {
+          Executor recalled =
+              isInterim(result)
+                  ? Runnable::run
+                  : grants.changed(author, subjects, alone(result), result instanceof Result.Ok<T>);
+          answer(result, answer -> recalled.execute(() -> guarded.accept(answer)));
+        });
   }
 
   private static boolean isInterim(Result<?> result) {
     return result instanceof Result.Failed<?> f && NamespaceChange.isInterim(f.errno());
   }
 
-  private OptionalLong alone(Result<T> result) {
-    return result instanceof Result.Ok<T>(T value)
-            && asked.isPresent()
-            && asked.get().attempt().alone()
-        ? written.apply(value)
-        : OptionalLong.empty();
+  private List<Long> alone(Result<T> result) {
+    return result instanceof Result.Ok<T>(T value) ? alone.apply(value) : List.of();
   }
 
   void fail(Errno errno, String detail) {

@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import io.troupe.actors.delegation.Taken;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -10,8 +11,11 @@ import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.StoreException;
+import io.troupe.mrc.delegation.Author;
+import io.troupe.mrc.delegation.Grants;
 import io.troupe.mrc.delegation.Rule;
 import io.troupe.mrc.namespace.Namespace;
+import io.troupe.mrc.namespace.NamespaceChange;
 import io.troupe.mrc.namespace.Records;
 import io.troupe.mrc.namespace.Replay;
 import io.troupe.mrc.placement.DirectoryPlacement;
@@ -39,6 +43,7 @@ final class ServedPartition {
   private final Batches batches;
   private final Neighbours neighbours;
   private final Delegating delegating;
+  private final HandOvers handOvers;
   private final Watchers watchers;
   private final Damage damage;
 
@@ -115,7 +120,8 @@ final class ServedPartition {
             this::answer,
             () -> disk.room() != Room.NONE,
             clock);
-    this.changes = new ChangeRules(opens, neighbours);
+    TouchedFiles touched = new TouchedFiles();
+    this.changes = new ChangeRules(opens, neighbours, touched);
     this.delegating =
         new Delegating(
             partition,
@@ -125,6 +131,16 @@ final class ServedPartition {
             () -> batches().underWay(),
             incarnation,
             rules);
+    this.handOvers =
+        new HandOvers(
+            namespace,
+            directories,
+            delegating.grants(),
+            opens,
+            touched,
+            this::change,
+            disk::room,
+            clock);
     this.watchers = new Watchers(around, this::change);
     this.batches =
         new Batches(
@@ -145,6 +161,10 @@ final class ServedPartition {
 
   Batches batches() {
     return batches;
+  }
+
+  Grants grants() {
+    return delegating.grants();
   }
 
   Opens opens() {
@@ -226,6 +246,9 @@ final class ServedPartition {
       case VolumeCommand.Held c -> read(c.holder(), c.read(), command);
       case VolumeCommand.RenewTerm c -> delegating.renew(c);
       case VolumeCommand.EndTerm c -> delegating.end(c);
+      case VolumeCommand.Claim c -> handOvers.claim(c);
+      case VolumeCommand.Reserve c -> handOvers.reserve(c);
+      case VolumeCommand.HandOver c -> change(handOvers.take(c, Optional.empty()).synced());
       case VolumeCommand.Watch c -> watchers.watch(c);
       case VolumeCommand.OfMember c ->
           c.refuse(Errno.EOPNOTSUPP, "no other node keeps " + partition);
@@ -258,7 +281,7 @@ final class ServedPartition {
 
       case VolumeCommand.Across c -> neighbours.receive(c);
 
-      case VolumeCommand.BeginTruncate c -> change(truncate(c));
+      case VolumeCommand.BeginTruncate c -> change(truncate(c).by(Author.NOBODY));
       case VolumeCommand.EndTruncate c ->
           change(
               QueuedChange.reclaiming(
@@ -267,7 +290,7 @@ final class ServedPartition {
           // For good: the OSD is about to forget that it ever had it.
           change(
               QueuedChange.<Done>reclaiming(
-                      n -> n.relocate(c.inode(), c.view(), c.from(), c.to()),
+                      n -> relocate(c, n),
                       result ->
                           c.replyTo().tell(result.map(done -> new Noted(!opens.mayGo(c.inode())))))
                   .synced());
@@ -309,8 +332,10 @@ final class ServedPartition {
 
   private void list(long reader, VolumeCommand.ReadDirectory c, boolean hasWaited) {
     Runnable again = () -> ask(c, () -> list(reader, c, true));
-    neighbours.readDirectory(
-        c, (page, answer) -> delegating.lists(reader, c.inode(), page, hasWaited, again, answer));
+    if (!delegating.grants().holdsBack(reader, c.inode(), again)) {
+      neighbours.readDirectory(
+          c, (page, answer) -> delegating.lists(reader, c.inode(), page, hasWaited, again, answer));
+    }
   }
 
   private void open(
@@ -335,7 +360,21 @@ final class ServedPartition {
       case VolumeCommand.Durable(VolumeCommand.Change c) ->
           change(changes.operation(c, Optional.of(attempt)).synced());
       case VolumeCommand.BeginTruncate c -> change(truncate(c).once(attempt, Replay.DESCRIBED));
+      case VolumeCommand.HandOver c -> {
+        QueuedChange<Taken> taking = handOvers.take(c, Optional.of(attempt));
+        change(DiskLag.isReliedOn(attempt) ? taking.synced() : taking);
+      }
     }
+  }
+
+  /** An OSD drops the content of a file that it is told is gone. */
+  private Result<Done> relocate(VolumeCommand.Relocate c, NamespaceChange n) {
+    Result<Done> result = n.relocate(c.inode(), c.view(), c.from(), c.to());
+    return result instanceof Result.Failed<Done> f
+            && f.errno() == Errno.ENOENT
+            && handOvers.mayCome(c.inode())
+        ? Result.failed(Errno.EAGAIN, "a mount may have made inode " + c.inode() + " by itself")
+        : result;
   }
 
   /** On the disk before the OSDs cut, which cannot be taken back. */

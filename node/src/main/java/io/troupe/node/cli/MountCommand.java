@@ -73,6 +73,9 @@ final class MountCommand implements Callable<Integer> {
     try (Outside troupe = connect(config, left.isPresent())) {
       VolumeFileSystem fs =
           troupe.await(troupe.client().openFileSystem(volume, consistency.value()));
+      Path backlogs = Path.of(config.getString("troupe.stream.directory"));
+      fs.keepBacklogsIn(
+          troupe.client().shelf(fs.volume(), backlogs), config.getBoolean("troupe.fuse.defer"));
       FuseSettings settings = FuseSettings.parse(config.getConfig("troupe.fuse"), volume);
       try (FuseMount mount =
           kept.isPresent()

@@ -469,6 +469,9 @@ public final class NodeRuntime implements AutoCloseable {
   public void mount(String volume, Path directory, Consistency consistency)
       throws IOException, InterruptedException {
     VolumeFileSystem fs = await(client().openFileSystem(volume, consistency));
+    fs.keepBacklogsIn(
+        client().shelf(fs.volume(), options.data().resolve("backlogs")),
+        options.config().getBoolean("troupe.fuse.defer"));
     FuseSettings settings = FuseSettings.parse(options.config().getConfig("troupe.fuse"), volume);
     FuseMount mount;
     try {

@@ -2,6 +2,7 @@ package io.troupe.osd.replica;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.Boot;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.FormerOsd;
 import io.troupe.actors.replica.MoveStatus;
@@ -10,7 +11,6 @@ import io.troupe.actors.stream.Tail;
 import io.troupe.osd.move.MoveCore;
 import io.troupe.osd.move.Question;
 import io.troupe.osd.move.Rules;
-import io.troupe.osd.store.Boot;
 import io.troupe.osd.store.Content;
 import io.troupe.osd.store.Extract;
 import io.troupe.osd.store.FileObjects;

@@ -15,21 +15,26 @@ import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.backlog.Backlogs;
+import io.troupe.gateway.backlog.ChangeCalls;
+import io.troupe.gateway.backlog.HeldReads;
+import io.troupe.gateway.backlog.NewOpens;
 import io.troupe.gateway.delegation.Holder;
 import io.troupe.gateway.delegation.OuterCache;
 import io.troupe.gateway.delegation.Rule;
 import io.troupe.gateway.delegation.Writes;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.ports.MrcClock;
 import io.troupe.gateway.ports.NoCluster;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -38,7 +43,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * loses, doubles and delays. It has one file open, and a kernel that keeps the file's owner and is
  * slow to drop it.
  */
-final class DelegatedMount extends NoCluster implements Writes, OuterCache {
+final class DelegatedMount extends NoCluster implements Writes, OuterCache, NewOpens {
   private static final PartitionId PARTITION = DelegatingMrc.PARTITION;
   private static final long ROOT = FileId.ROOT_INODE;
   private static final Duration SECOND = Duration.ofSeconds(1);
@@ -49,6 +54,10 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache {
   private final DelegatingMrc server;
   final Holder holder;
   private final Mrc mrc;
+  private final ActorRef<SessionEvent> session;
+  private final HeldReads reads;
+  final Backlogs backlogs;
+  final ChangeCalls changes;
 
   /** Nothing comes through before that. */
   long cutUntil;
@@ -61,19 +70,25 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache {
   private int kernelOwner;
   private long kernelUntil;
   int answeredHere;
+  int deferred;
 
   DelegatedMount(long id, SimEvents events, DelegatingMrc server, Set<Rule> rules) {
     this.events = events;
     this.server = server;
-    ActorRef<SessionEvent> session = SimRefs.to(event -> send(() -> heard(event)));
+    this.session = SimRefs.to(event -> send(() -> heard(event)));
     this.holder =
         new Holder(
             new Holder.Around(id, PARTITION.volume(), this, events, events, () -> session, this),
             rules);
-    this.mrc =
-        new Mrc(this, new Retry(events, Duration.ofSeconds(30)), MetadataDurability.INTERVAL)
-            .heldBy(holder);
-    holder.takeFor(this);
+    Mrc plain =
+        new Mrc(this, new Retry(events, Duration.ofSeconds(30)), MetadataDurability.INTERVAL);
+    this.mrc = plain.heldBy(holder);
+    this.backlogs =
+        new Backlogs(
+            new Backlogs.Around(
+                PARTITION.volume(), this, plain, holder, events, new MrcClock(events), () -> this));
+    this.reads = new HeldReads(PARTITION.volume(), mrc, holder);
+    this.changes = new ChangeCalls(PARTITION.volume(), mrc, Optional.of(backlogs));
   }
 
   private void heard(SessionEvent event) {
@@ -108,8 +123,19 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache {
     VolumeCommand.Asked sent =
         asked instanceof VolumeCommand.RenewTerm c // with room for few
             ? new VolumeCommand.RenewTerm(
-                c.holder(), c.number(), c.session(), 1, c.heard(), c.done(), c.replyTo())
+                c.holder(),
+                c.number(),
+                c.session(),
+                1,
+                c.heard(),
+                c.done(),
+                c.handsOver(),
+                c.replyTo())
             : (VolumeCommand.Asked) asked;
+    if (sent instanceof VolumeCommand.Once(var attempt, VolumeCommand.HandOver c)
+        && !attempt.again()) {
+      deferred += c.changes().size();
+    }
     // A connection doubles nothing, and changes count on that: a failure is not remembered.
     send(!(sent instanceof VolumeCommand.Once), () -> server.ask(sent));
     events.after(SECOND, () -> answer.complete(Result.failed(Errno.EAGAIN)));
@@ -123,61 +149,58 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache {
 
   // ---- calls
 
-  private <T> CompletionStage<Result<T>> here(Result<T> result) {
-    answeredHere++;
-    return CompletableFuture.completedFuture(result);
+  private <T> CompletionStage<Result<T>> counted(CompletionStage<Result<T>> call) {
+    answeredHere += call.toCompletableFuture().isDone() ? 1 : 0;
+    return call;
   }
 
   CompletionStage<Result<Attributes>> lookup(Name name) {
-    OptionalLong target = holder.target(ROOT, name);
-    if (target.equals(OptionalLong.of(0))) {
-      return here(Result.failed(Errno.ENOENT));
-    }
-    Optional<Attributes> held =
-        target.isPresent() ? holder.attributes(target.getAsLong()) : Optional.empty();
-    return held.isPresent()
-        ? here(Result.ok(held.get()))
-        : mrc.read(PARTITION, r -> new VolumeCommand.Lookup(ROOT, name, r));
+    return counted(reads.lookup(ROOT, name));
   }
 
   CompletionStage<Result<DirectoryPage>> list() {
-    return mrc.read(PARTITION, r -> new VolumeCommand.ReadDirectory(ROOT, 0, 10, r));
+    return reads.list(ROOT, 0, 10);
   }
 
   CompletionStage<Result<Attributes>> stat() {
-    Optional<Attributes> held = holder.attributes(server.file);
-    CompletionStage<Result<Attributes>> found =
-        held.isPresent()
-            ? here(Result.ok(held.get()))
-            : mrc.read(PARTITION, r -> new VolumeCommand.GetAttributes(server.file, r));
-    return found.thenApply(r -> r.map(this::overlay).map(this::shown));
+    return counted(reads.attributes(server.file))
+        .thenApply(r -> r.map(this::overlay).map(this::shown));
   }
 
-  <T> CompletionStage<Result<T>> change(
-      Function<ActorRef<Result<T>>, VolumeCommand.Repeatable> command) {
-    return mrc.once(PARTITION, command);
+  /** As a kernel does before it changes a name. */
+  CompletionStage<?> prepare(List<Name> names) {
+    CompletionStage<?> all = reads.attributes(ROOT);
+    for (Name name : names) {
+      all = all.thenCompose(seen -> lookup(name));
+    }
+    return all;
   }
 
   /** Completes with whether it has told nobody. */
   CompletionStage<Result<Boolean>> write(long end) {
     written = Math.max(written, end);
     return holder.writesAlone(server.file)
-        ? here(Result.ok(true))
+        ? counted(CompletableFuture.completedFuture(Result.ok(true)))
         : report(false).thenApply(r -> r.map(a -> false));
   }
 
   private CompletionStage<Result<Attributes>> report(boolean handsBack) {
     long size = written;
     FileTime now = FileTime.of(events.instant());
-    return this.<Attributes>change(
-            r -> new VolumeCommand.ReportSize(server.file, 0, size, now, false, r, handsBack))
-        .thenApply(
-            r ->
-                r.map(
-                    a -> {
-                      reported = Math.max(reported, size);
-                      return a;
-                    }));
+    CompletionStage<Result<Attributes>> told =
+        handsBack
+            ? mrc.about(server.file)
+                .once(
+                    PARTITION,
+                    r -> new VolumeCommand.ReportSize(server.file, 0, size, now, false, r, true))
+            : changes.reportSize(server.file, 0, size, now, false);
+    return told.thenApply(
+        r ->
+            r.map(
+                a -> {
+                  reported = Math.max(reported, size);
+                  return a;
+                }));
   }
 
   @Override
@@ -186,6 +209,34 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache {
         ? report(true)
         : CompletableFuture.completedFuture(Done.DONE);
   }
+
+  @Override
+  public CompletionStage<Result<Done>> handOver(int partition) {
+    return backlogs.handOver(partition);
+  }
+
+  @Override
+  public List<Integer> behind() {
+    return backlogs.behind();
+  }
+
+  @Override
+  public ActorRef<SessionEvent> session() {
+    return session;
+  }
+
+  @Override
+  public Consumer<Boolean> counting(long inode) {
+    throw new AssertionError("nobody opens file " + inode);
+  }
+
+  @Override
+  public void close(long inode) {
+    throw new AssertionError("nobody opens file " + inode);
+  }
+
+  @Override
+  public void tellCloses(PartitionId partition) {}
 
   @Override
   public List<Long> files() {

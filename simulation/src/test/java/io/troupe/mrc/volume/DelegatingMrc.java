@@ -37,6 +37,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -71,6 +72,9 @@ final class DelegatingMrc {
 
   /** Holders that nobody has waited for at some time. */
   final Set<Long> givenUp = new HashSet<>();
+
+  /** Is told of each holder at the moment at which it is given up. */
+  LongConsumer givesUp = holder -> {};
 
   private Life life;
 
@@ -170,7 +174,10 @@ final class DelegatingMrc {
           pause,
           () -> {
             if (!isOver) {
+              List<Long> noted =
+                  namespace.holders().stream().filter(served.grants()::isNoted).toList();
               action.run();
+              noted.stream().filter(h -> !served.grants().isNoted(h)).forEach(givesUp::accept);
             }
           });
     }

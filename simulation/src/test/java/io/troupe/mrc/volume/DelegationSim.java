@@ -12,8 +12,8 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.RenameMode;
-import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.delegation.Rule;
+import io.troupe.gateway.succession.Memo;
 import io.troupe.mrc.history.Call;
 import io.troupe.mrc.history.Linearizability;
 import io.troupe.mrc.history.Verdict;
@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * Three mounts with two programs each change and look at the same names and the same file, while
  * mounts are cut off and MRCs take over. What their gateways answer has to be linearizable; no
  * kernel may show an owner from before a change that has returned; and nobody may miss a write that
- * has, unless its mount was given up.
+ * has, unless its mount was given up. In half of the seeds mounts defer changes, and one of them is
+ * busier than the others; who is given up with a backlog has answered what nobody can promise.
  */
 final class DelegationSim {
   private static final long ROOT = FileId.ROOT_INODE;
@@ -55,6 +56,8 @@ final class DelegationSim {
   /** Of the calls; some seeds are about names, some about the file. */
   private final int aboutNames;
 
+  private final boolean defers;
+  private boolean isLate;
   private int values;
   private int programs;
 
@@ -62,20 +65,51 @@ final class DelegationSim {
     events = new SimEvents(seed);
     mrc = new DelegatingMrc(events, ofMrcs);
     aboutNames = events.random.nextInt(3) * 45;
+    defers = events.oneIn(2);
     for (int id = 1; id <= 3; id++) {
       mounts.add(new DelegatedMount(id, events, mrc, ofMounts));
+      if (!defers || id == 1 || events.oneIn(3)) { // else it holds nothing, as a Java client
+        mounts.getLast().holder.takeFor(mounts.getLast());
+      }
+      if (defers) {
+        mounts.getLast().backlogs.begin(new MemoryShelf(), 0);
+      }
     }
+    mrc.givesUp = holder -> isLate |= !mounts.get((int) holder - 1).behind().isEmpty();
   }
 
-  /** Returns how many calls needed no MRC. */
-  int run() {
+  /**
+   * What has happened.
+   *
+   * @param isLate a mount was given up with a backlog
+   */
+  record Counts(int answeredByMounts, int deferred, boolean isLate) {}
+
+  Counts run() {
     for (DelegatedMount mount : mounts) {
       programs += 2;
-      next(mount, CALLS);
-      next(mount, CALLS);
+      int each = !defers ? CALLS : isBusy(mount) ? 3 * CALLS : CALLS / 4;
+      next(mount, each);
+      next(mount, each);
     }
     events.within(3_000, this::fault);
     events.runUntil(() -> programs == 0, Duration.ofMinutes(10));
+    events.runUntil(
+        () -> mounts.stream().allMatch(m -> m.behind().isEmpty()), Duration.ofMinutes(20));
+    if (!isLate) {
+      check();
+    }
+    return new Counts(
+        mounts.stream().mapToInt(m -> m.answeredHere).sum(),
+        mounts.stream().mapToInt(m -> m.deferred).sum(),
+        isLate);
+  }
+
+  private boolean isBusy(DelegatedMount mount) {
+    return defers && mount.equals(mounts.getFirst());
+  }
+
+  private void check() {
     assertThat(verdict(calls)).as(this::firstWrong).isEqualTo(Verdict.LINEARIZABLE);
     for (Write w : writes) {
       if (!w.wasAlone() || !mrc.givenUp.contains(w.holder())) {
@@ -86,7 +120,6 @@ final class DelegationSim {
         }
       }
     }
-    return mounts.stream().mapToInt(m -> m.answeredHere).sum();
   }
 
   private static Verdict verdict(List<Call<SharedState.Op, Integer>> history) {
@@ -129,7 +162,9 @@ final class DelegationSim {
       return;
     }
     events.within(
-        events.oneIn(5) ? 1_500 : 10,
+        defers && !isBusy(mount)
+            ? (events.oneIn(2) ? 6_000 : 10)
+            : events.oneIn(defers ? 8 : 5) ? 1_500 : 10,
         () -> {
           var unused =
               call(mount)
@@ -150,7 +185,21 @@ final class DelegationSim {
     if (what == 0) {
       return events.oneIn(2) ? mount.list() : manyNames(mount);
     }
-    return events.random.nextInt(100) < aboutNames ? ofNames(mount, what) : ofFile(mount, what);
+    if (events.random.nextInt(100) >= aboutNames) {
+      return defers && what == 11 ? claimFile(mount) : ofFile(mount, what);
+    }
+    return defers && what <= 4 && !events.oneIn(4)
+        ? mount.prepare(NAMES).thenCompose(seen -> ofNames(mount, what))
+        : ofNames(mount, what);
+  }
+
+  /** By one more name, which is taken away again. */
+  private CompletionStage<?> claimFile(DelegatedMount mount) {
+    Name name = Name.of("link" + ++values);
+    return mount
+        .prepare(List.of(name, Name.of("file")))
+        .thenCompose(seen -> mount.changes.link(mrc.file, ROOT, name))
+        .thenCompose(linked -> mount.changes.unlink(ROOT, name, () -> {}));
   }
 
   /** More than it has room for. */
@@ -172,25 +221,18 @@ final class DelegationSim {
               SharedState.Kind.MAKE,
               place,
               value,
-              mount.<Attributes>change(
-                  r -> new VolumeCommand.MakeNode(ROOT, name, DEVICE, value, Caller.ROOT, r)));
+              mount.changes.makeNode(ROOT, name, DEVICE, value, Caller.ROOT));
       case 3 ->
           changed(
-              mount,
-              SharedState.Kind.REMOVE,
-              place,
-              0,
-              mount.<Done>change(r -> new VolumeCommand.Unlink(ROOT, name, r)));
+              mount, SharedState.Kind.REMOVE, place, 0, mount.changes.unlink(ROOT, name, () -> {}));
       case 4 ->
           changed(
               mount,
               SharedState.Kind.RENAME,
               place,
               0,
-              mount.<Done>change(
-                  r ->
-                      new VolumeCommand.Rename(
-                          ROOT, name, ROOT, NAMES.get(1 - place), RenameMode.REPLACE, r)));
+              mount.changes.rename(
+                  ROOT, name, ROOT, NAMES.get(1 - place), RenameMode.REPLACE, Memo.NONE, () -> {}));
       default ->
           noted(
               mount,
@@ -210,10 +252,7 @@ final class DelegationSim {
                   SharedState.Kind.SET,
                   SharedState.OWNER,
                   value,
-                  mount.<Attributes>change(
-                      r ->
-                          new VolumeCommand.SetAttributes(
-                              mrc.file, AttributeChange.NONE.withUid(value), r)))
+                  mount.changes.setAttributes(mrc.file, AttributeChange.NONE.withUid(value)))
               .thenAccept(r -> r.map(a -> noKernelIsBehind(mount, value)));
       case 3, 4, 5 ->
           mount
@@ -236,7 +275,7 @@ final class DelegationSim {
 
   /** An owner that a later one of the same batch has replaced was never there. */
   private Done noKernelIsBehind(DelegatedMount author, int owner) {
-    int since = mrc.owners.indexOf(owner);
+    int since = author.holder.isDeferred(mrc.file) ? Integer.MAX_VALUE : mrc.owners.indexOf(owner);
     for (DelegatedMount other : mounts) {
       OptionalInt shown = other.kernelOwner();
       if (!other.equals(author)

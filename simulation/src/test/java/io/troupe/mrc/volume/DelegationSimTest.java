@@ -5,8 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.gateway.delegation.Rule;
 import io.troupe.testkit.Seeds;
 import java.util.EnumSet;
+import java.util.Queue;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -20,14 +21,19 @@ final class DelegationSimTest {
 
   @Test
   void noMountShowsThePast() {
-    AtomicLong answeredByMounts = new AtomicLong();
+    Queue<DelegationSim.Counts> runs = new ConcurrentLinkedQueue<>();
 
-    Seeds.each(
-        SEEDS,
-        seed -> answeredByMounts.addAndGet(new DelegationSim(seed, OF_MRCS, OF_MOUNTS).run()));
+    Seeds.each(SEEDS, seed -> runs.add(new DelegationSim(seed, OF_MRCS, OF_MOUNTS).run()));
 
-    System.out.printf("%,d calls were answered without an MRC%n", answeredByMounts.get());
-    assertThat(answeredByMounts.get()).isPositive();
+    long answered = runs.stream().mapToLong(DelegationSim.Counts::answeredByMounts).sum();
+    long deferred = runs.stream().mapToLong(DelegationSim.Counts::deferred).sum();
+    long late = runs.stream().filter(DelegationSim.Counts::isLate).count();
+    System.out.printf(
+        "%,d calls were answered without an MRC, %,d changes deferred; in %,d runs a mount was given up with some%n",
+        answered, deferred, late);
+    assertThat(answered).isPositive();
+    assertThat(deferred).isPositive();
+    assertThat(late).isLessThanOrEqualTo(Math.max(1, runs.size() / 10));
   }
 
   @ParameterizedTest

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /** The notices that were fetched and not told, by partition. Its calls wait. Not thread-safe. */
-final class Backlog {
+final class NoticeQueue {
   /** Beyond that the watch is too slow, and begins anew. */
   private static final int MOST = 1_000_000;
 
@@ -39,7 +39,7 @@ final class Backlog {
    * @param cursor empty for what comes from now on
    * @throws FsException EINVAL where it is none of this volume
    */
-  Backlog(Source source, long root, Optional<String> cursor) {
+  NoticeQueue(Source source, long root, Optional<String> cursor) {
     this.root = Long.toUnsignedString(root, Character.MAX_RADIX);
     this.source = source;
     this.told = new long[source.partitions()];

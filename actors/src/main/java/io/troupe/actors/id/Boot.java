@@ -1,4 +1,4 @@
-package io.troupe.osd.store;
+package io.troupe.actors.id;
 
 import java.io.IOException;
 import java.nio.file.Files;

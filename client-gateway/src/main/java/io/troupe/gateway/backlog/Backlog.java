@@ -1,0 +1,163 @@
+package io.troupe.gateway.backlog;
+
+import io.troupe.actors.delegation.Deferred;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.LongConsumer;
+import java.util.function.LongPredicate;
+
+/**
+ * The changes that a holder has answered in one partition and the MRC may not have, in their order;
+ * one batch of them is on its way at a time. It knows which of its new files are open, since the
+ * MRC cannot count these before it has them. Not thread-safe; no I/O, no clock.
+ */
+final class Backlog {
+  /** So many are sent though nobody waits for them. */
+  static final int FULL_BATCH = 128;
+
+  /** Some milliseconds of an MRC. */
+  private static final int MAX_BATCH = 256;
+
+  private static final int MAX_CHANGES = 1_024;
+
+  /** Where they do not get through, programs are to notice. */
+  private static final long MAX_AGE_NANOS = Duration.ofSeconds(1).toNanos();
+
+  private record Waiting(BacklogFile.Noted noted, List<Long> subjects, long sinceNanos) {}
+
+  /**
+   * @param opens by inode the number of the change that makes it
+   */
+  record Batch(long first, List<Deferred> changes, Map<Long, Long> opens) {}
+
+  /**
+   * What follows from an answer.
+   *
+   * @param subjects of the changes that the MRC has now
+   * @param closed files whose open it has counted, and that were closed meanwhile
+   */
+  record Over(List<Long> subjects, List<Long> closed) {}
+
+  private final BacklogFile file;
+  private final Deque<Waiting> waiting = new ArrayDeque<>();
+
+  /** Those that the MRC has not counted, with the number of the change that makes them. */
+  private final Map<Long, Long> open = new HashMap<>();
+
+  private final List<Long> closed = new ArrayList<>();
+  private Optional<Batch> underWay = Optional.empty();
+  private long last;
+
+  /**
+   * With what is in the file.
+   *
+   * @param isOpen which files are, of those that it makes
+   */
+  Backlog(BacklogFile file, LongPredicate isOpen, long nanos) {
+    this.file = file;
+    for (BacklogFile.Noted noted : file.all()) {
+      enter(noted, List.of(), isOpen, nanos);
+    }
+  }
+
+  private void enter(
+      BacklogFile.Noted noted, List<Long> subjects, LongPredicate isOpen, long nanos) {
+    last = noted.number();
+    waiting.add(new Waiting(noted, subjects, nanos));
+    if (noted.change() instanceof Deferred.Make made && isOpen.test(made.inode())) {
+      open.put(made.inode(), last);
+    }
+  }
+
+  /**
+   * False where it takes no more now.
+   *
+   * @param opens it makes a file that is open then
+   * @param before is told its number before it counts
+   */
+  boolean add(
+      Deferred change, List<Long> subjects, boolean opens, long nanos, LongConsumer before) {
+    if (waiting.size() >= MAX_CHANGES
+        || (!waiting.isEmpty() && nanos - waiting.getFirst().sinceNanos() > MAX_AGE_NANOS)) {
+      return false;
+    }
+    Optional<BacklogFile.Noted> noted = file.add(last + 1, change, () -> before.accept(last + 1));
+    noted.ifPresent(n -> enter(n, subjects, inode -> opens, nanos));
+    return noted.isPresent();
+  }
+
+  int size() {
+    return waiting.size();
+  }
+
+  /** The number of the last change. */
+  long last() {
+    return last;
+  }
+
+  /** Whether the MRC has all up to that number. */
+  boolean isTaken(long number) {
+    return waiting.isEmpty() || waiting.getFirst().noted().number() > number;
+  }
+
+  /** Those that are open, and not counted. */
+  Set<Long> uncounted() {
+    return Set.copyOf(open.keySet());
+  }
+
+  /** The first open of a file ends; false where the MRC has to be told now. */
+  boolean closes(long inode) {
+    if (open.remove(inode) == null) {
+      return false;
+    }
+    if (underWay.filter(batch -> batch.opens().containsKey(inode)).isPresent()) {
+      closed.add(inode);
+    }
+    return true;
+  }
+
+  /** What to send, unless something is on its way; {@link #answered} follows. */
+  Optional<Batch> next() {
+    if (underWay.isPresent() || waiting.isEmpty()) {
+      return Optional.empty();
+    }
+    long first = waiting.getFirst().noted().number();
+    List<Deferred> changes =
+        waiting.stream().limit(MAX_BATCH).map(w -> w.noted().change()).toList();
+    Map<Long, Long> opens = new HashMap<>(open);
+    opens.values().removeIf(number -> number >= first + changes.size());
+    underWay = Optional.of(new Batch(first, changes, opens));
+    return underWay;
+  }
+
+  /**
+   * @param upTo the MRC has all up to that number; 0 where it has not said
+   */
+  Over answered(long upTo) {
+    Batch batch = underWay.orElseThrow();
+    long end = Math.min(upTo, batch.first() + batch.changes().size() - 1);
+    List<Long> subjects = new ArrayList<>();
+    while (!isTaken(end)) {
+      Waiting taken = waiting.remove();
+      subjects.addAll(taken.subjects());
+      file.remove(taken.noted());
+    }
+    open.values().removeIf(number -> number <= end);
+    Over over =
+        new Over(
+            subjects,
+            closed.stream()
+                .filter(i -> batch.opens().getOrDefault(i, Long.MAX_VALUE) <= end)
+                .toList());
+    closed.clear();
+    underWay = Optional.empty();
+    return over;
+  }
+}

@@ -1,0 +1,196 @@
+package io.troupe.gateway.backlog;
+
+import com.sun.security.auth.module.UnixSystem;
+import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.serialization.KryoSerializer;
+import io.troupe.lsm.tool.Entry;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.DirectoryIteratorException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A shelf of files, each locked by its process. Others may write to the directory, too: only files
+ * of this user count.
+ */
+public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer serializer)
+    implements BacklogShelf, BacklogFile.Codec {
+  private static final Logger LOG = LoggerFactory.getLogger(BacklogDirectory.class);
+  private static final String PREFIX = "troupe-backlog-";
+  private static final Pattern NAME = Pattern.compile(PREFIX + "(.{36})-([0-9]{1,4})-.*");
+
+  /** It must not look at its own locks: whichever descriptor of a file it closes, they are gone. */
+  private static final String PROCESS =
+      "-%d-%d-"
+          .formatted(
+              ProcessHandle.current().pid(),
+              ProcessHandle.current().info().startInstant().map(Instant::toEpochMilli).orElse(0L));
+
+  /** Nobody mounts that volume any more. */
+  private static final Duration FORGOTTEN = Duration.ofDays(30);
+
+  private record Locked(Path path, FileChannel channel, int partition, BacklogFile file)
+      implements Entry {
+    @Override
+    public void putBack() {
+      close(file.isEmpty());
+    }
+
+    void close(boolean removes) {
+      try (channel) {
+        if (removes) {
+          Files.deleteIfExists(path);
+        }
+      } catch (IOException e) {
+        LOG.warn("file={} event=not-removed cause=\"{}\"", path, e.toString());
+      }
+    }
+  }
+
+  @Override
+  public byte[] encode(Deferred change) {
+    return serializer.toBinary(change);
+  }
+
+  @Override
+  public Deferred decode(byte[] bytes) {
+    return (Deferred) serializer.fromBinaryJava(bytes, null);
+  }
+
+  @Override
+  public Optional<Entry> begin(int partition, long holder) {
+    Path path =
+        directory.resolve(PREFIX + volume + "-" + partition + PROCESS + Long.toHexString(holder));
+    try {
+      Files.createDirectories(directory);
+      return Optional.of(make(path, partition, holder));
+    } catch (IOException e) {
+      LOG.warn(
+          "file={} event=no-backlog cause=\"{}\" effect=\"each change waits for the MRC\"",
+          path,
+          e.toString());
+      return Optional.empty();
+    }
+  }
+
+  /** Written first: a store into a hole of a full disk would be a crash. */
+  private Locked make(Path path, int partition, long holder) throws IOException {
+    FileChannel channel =
+        FileChannel.open(
+            path,
+            Set.of(
+                StandardOpenOption.CREATE_NEW, StandardOpenOption.READ, StandardOpenOption.WRITE),
+            PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+    try {
+      var unused = channel.lock();
+      for (ByteBuffer zeros = ByteBuffer.allocate(BacklogFile.BYTES); zeros.hasRemaining(); ) {
+        channel.write(zeros);
+      }
+      return new Locked(path, channel, partition, BacklogFile.begin(map(channel), this, holder));
+    } catch (IOException e) {
+      Files.deleteIfExists(path);
+      channel.close();
+      throw e;
+    }
+  }
+
+  private static MemorySegment map(FileChannel channel) throws IOException {
+    return channel.map(FileChannel.MapMode.READ_WRITE, 0, BacklogFile.BYTES, Arena.ofAuto());
+  }
+
+  @Override
+  public List<Entry> abandoned() {
+    List<Entry> found = new ArrayList<>();
+    try (DirectoryStream<Path> all = Files.newDirectoryStream(directory, PREFIX + "*")) {
+      all.forEach(path -> take(path).ifPresent(found::add));
+    } catch (NoSuchFileException e) {
+      return List.of();
+    } catch (IOException | DirectoryIteratorException e) {
+      LOG.warn("directory={} event=backlogs-not-read cause=\"{}\"", directory, e.toString());
+    }
+    return found;
+  }
+
+  private Optional<Entry> take(Path path) {
+    Matcher name = NAME.matcher(String.valueOf(path.getFileName()));
+    try {
+      if (!name.matches() || name.group().contains(PROCESS) || !isOfThisUser(path)) {
+        return Optional.empty();
+      }
+      FileChannel channel =
+          FileChannel.open(
+              path, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
+      Optional<Entry> taken = Optional.empty();
+      try {
+        // One that is short may be just about to be locked.
+        if (channel.size() == BacklogFile.BYTES && channel.tryLock() != null) {
+          Locked left =
+              new Locked(
+                  path,
+                  channel,
+                  Integer.parseInt(name.group(2)),
+                  new BacklogFile(map(channel), this));
+          taken = sortOut(left, name.group(1).equals(volume.toString()));
+        }
+        return taken;
+      } finally {
+        if (taken.isEmpty()) {
+          channel.close();
+        }
+      }
+    } catch (NoSuchFileException | OverlappingFileLockException e) {
+      return Optional.empty(); // another mount sees to it
+    } catch (IOException e) {
+      LOG.warn("file={} event=backlog-not-read cause=\"{}\"", path, e.toString());
+      return Optional.empty();
+    }
+  }
+
+  private static boolean isOfThisUser(Path path) throws IOException {
+    return Files.isRegularFile(path, LinkOption.NOFOLLOW_LINKS)
+        && Files.getAttribute(path, "unix:uid", LinkOption.NOFOLLOW_LINKS)
+            .equals((int) new UnixSystem().getUid());
+  }
+
+  private static Optional<Entry> sortOut(Locked left, boolean isOfThisVolume) throws IOException {
+    BacklogFile file = left.file();
+    boolean isOld =
+        Files.getLastModifiedTime(left.path()).toInstant().isBefore(Instant.now().minus(FORGOTTEN));
+    if (file.isOfLaterVersion()) {
+      LOG.warn(
+          "file={} event=backlog-of-later-version advice=\"mount the volume with that one\"",
+          left.path());
+    } else if (file.isEmpty()) {
+      left.close(true);
+    } else if (!file.isOfThisBoot() || (isOld && !isOfThisVolume)) {
+      LOG.warn(
+          "file={} event=backlog-dropped effect=\"the last changes of a mount that has ended are lost\"",
+          left.path());
+      left.close(true);
+    } else if (isOfThisVolume) {
+      return Optional.of(left);
+    }
+    return Optional.empty();
+  }
+}

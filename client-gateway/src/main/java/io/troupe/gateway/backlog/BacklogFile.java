@@ -1,0 +1,143 @@
+package io.troupe.gateway.backlog;
+
+import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.id.Boot;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The deferred changes of one holder in one partition, in memory that outlives its process, which
+ * may die between any two stores. Not thread-safe.
+ *
+ * <pre>
+ *   0        8      16       24      32    64
+ *   | format | boot | holder | begin | end | ring of records: length (4) | number (8) | change |
+ * </pre>
+ *
+ * Begin and end count all bytes that were ever written; a record counts once the end is behind it.
+ * Nothing is synced, so that it holds only until the machine is started anew.
+ */
+public final class BacklogFile {
+  public static final int BYTES = 256 << 10;
+
+  private static final long FORMAT = 1;
+  private static final int BOOT = 8;
+  private static final int HOLDER = 16;
+  private static final int BEGIN = 24;
+  private static final int END = 32;
+  private static final int RING = 64;
+  private static final int RECORD_HEADER = Integer.BYTES + Long.BYTES;
+  private static final VarHandle WORD = ValueLayout.JAVA_LONG.varHandle();
+
+  /** Of changes. */
+  public interface Codec {
+    byte[] encode(Deferred change);
+
+    Deferred decode(byte[] bytes);
+  }
+
+  /**
+   * One that is in it.
+   *
+   * @param end where the next one begins
+   */
+  record Noted(long number, Deferred change, long end) {}
+
+  private final MemorySegment memory;
+  private final MemorySegment ring;
+  private final Codec codec;
+
+  public BacklogFile(MemorySegment memory, Codec codec) {
+    this.memory = memory;
+    this.ring = memory.asSlice(RING);
+    this.codec = codec;
+  }
+
+  /** A new one, in memory that is all zeros. */
+  public static BacklogFile begin(MemorySegment memory, Codec codec, long holder) {
+    WORD.setRelease(memory, (long) BOOT, Boot.ID);
+    WORD.setRelease(memory, (long) HOLDER, holder);
+    WORD.setRelease(memory, 0L, FORMAT);
+    return new BacklogFile(memory, codec);
+  }
+
+  private long word(int at) {
+    return memory.get(ValueLayout.JAVA_LONG, at);
+  }
+
+  boolean isOfLaterVersion() {
+    return word(0) > FORMAT;
+  }
+
+  /** False where the disk may have only parts of it. */
+  boolean isOfThisBoot() {
+    return word(BOOT) == Boot.ID;
+  }
+
+  long holder() {
+    return word(HOLDER);
+  }
+
+  boolean isEmpty() {
+    return word(BEGIN) == word(END);
+  }
+
+  /**
+   * Notes a change; empty where there is no room.
+   *
+   * @param before is run when there is
+   */
+  Optional<Noted> add(long number, Deferred change, Runnable before) {
+    byte[] encoded = codec.encode(change);
+    byte[] bytes =
+        ByteBuffer.allocate(RECORD_HEADER + encoded.length)
+            .putInt(encoded.length)
+            .putLong(number)
+            .put(encoded)
+            .array();
+    long end = word(END) + bytes.length;
+    if (end - word(BEGIN) > ring.byteSize()) {
+      return Optional.empty();
+    }
+    before.run();
+    long at = word(END) % ring.byteSize();
+    int first = (int) Math.min(bytes.length, ring.byteSize() - at);
+    MemorySegment.copy(bytes, 0, ring, ValueLayout.JAVA_BYTE, at, first);
+    MemorySegment.copy(bytes, first, ring, ValueLayout.JAVA_BYTE, 0, bytes.length - first);
+    WORD.setRelease(memory, (long) END, end);
+    return Optional.of(new Noted(number, change, end));
+  }
+
+  /** With all before it. */
+  void remove(Noted last) {
+    WORD.setRelease(memory, (long) BEGIN, last.end());
+  }
+
+  List<Noted> all() {
+    List<Noted> all = new ArrayList<>();
+    for (long at = word(BEGIN); at < word(END); at = all.getLast().end()) {
+      ByteBuffer header = ByteBuffer.wrap(read(at, RECORD_HEADER));
+      int length = header.getInt();
+      all.add(
+          new Noted(
+              header.getLong(),
+              codec.decode(read(at + RECORD_HEADER, length)),
+              at + RECORD_HEADER + length));
+    }
+    return all;
+  }
+
+  private byte[] read(long position, int length) {
+    byte[] bytes = new byte[length];
+    long at = position % ring.byteSize();
+    int first = (int) Math.min(length, ring.byteSize() - at);
+    MemorySegment.copy(ring, ValueLayout.JAVA_BYTE, at, bytes, 0, first);
+    MemorySegment.copy(ring, ValueLayout.JAVA_BYTE, 0, bytes, first, length - first);
+    return bytes;
+  }
+}

@@ -1,0 +1,23 @@
+package io.troupe.gateway.backlog;
+
+import java.util.List;
+import java.util.Optional;
+
+/** Where the backlogs of one volume lie. */
+public interface BacklogShelf {
+  /** One of them. */
+  interface Entry {
+    int partition();
+
+    BacklogFile file();
+
+    /** It is removed where it is empty, and else left for the next mount. */
+    void putBack();
+  }
+
+  /** Empty where there is no room. */
+  Optional<Entry> begin(int partition, long holder);
+
+  /** Those with changes whose process is no more. */
+  List<Entry> abandoned();
+}

@@ -1,0 +1,271 @@
+package io.troupe.gateway.backlog;
+
+import io.troupe.actors.delegation.Claimed;
+import io.troupe.actors.delegation.Taken;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.delegation.Forecast;
+import io.troupe.gateway.delegation.Foreseen;
+import io.troupe.gateway.delegation.Holder;
+import io.troupe.gateway.io.Timer;
+import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.ports.MrcClock;
+import io.troupe.gateway.succession.Memo;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongPredicate;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The backlogs of one client in one volume. It defers nothing before it has a shelf. Thread-safe.
+ */
+public final class Backlogs {
+  private static final Logger LOG = LoggerFactory.getLogger(Backlogs.class);
+  private static final Result<Done> OK = Result.ok(Done.DONE);
+
+  /** A claim, numbers, and the change. */
+  private static final int TRIES = 3;
+
+  /**
+   * What it works with.
+   *
+   * @param mrc of no holder: it waits for no backlog
+   */
+  public record Around(
+      VolumeId volume,
+      ClusterPort cluster,
+      Mrc mrc,
+      Holder holder,
+      Timer timer,
+      MrcClock clock,
+      Supplier<NewOpens> opens) {}
+
+  /** Tells what a change comes to. */
+  interface Foresight {
+    Optional<Foreseen> of(Forecast forecast, Supplier<Optional<Forecast.Place>> places);
+  }
+
+  /** What a change is, for a backlog. */
+  enum Kind {
+    PLAIN,
+    /** It makes a file that is open then. */
+    OPENING,
+    /** It follows from writes. */
+    REPORT
+  }
+
+  private record Lane(Courier courier, ReservedNumbers numbers) {}
+
+  private record Wish(
+      PartitionId partition, Lane lane, Kind kind, Memo memo, Foresight foresight) {}
+
+  private record Deferring(BacklogShelf shelf, ChangePace pace) {}
+
+  private final Around around;
+  private final Map<Integer, Optional<Lane>> lanes = new ConcurrentHashMap<>();
+  private volatile Optional<Deferring> deferring = Optional.empty();
+
+  public Backlogs(Around around) {
+    this.around = around;
+  }
+
+  /**
+   * From now on changes are deferred.
+   *
+   * @param inARow when so many have come without an fsync between them
+   */
+  public void begin(BacklogShelf shelf, int inARow) {
+    deferring = Optional.of(new Deferring(shelf, new ChangePace(inARow)));
+  }
+
+  private Stream<Courier> couriers() {
+    return lanes.values().stream().flatMap(Optional::stream).map(Lane::courier);
+  }
+
+  private Optional<Courier> courier(int partition) {
+    return lanes.getOrDefault(partition, Optional.empty()).map(Lane::courier);
+  }
+
+  /** Completes with nothing where the MRC is to be asked. */
+  CompletionStage<Optional<Foreseen>> defer(
+      PartitionId partition, Kind kind, Memo memo, Foresight foresight) {
+    return deferring
+        .filter(d -> d.pace().isBrisk(around.timer().nanos(), kind != Kind.REPORT))
+        .filter(d -> around.holder().areTaken() && around.mrc().syncsLater())
+        .flatMap(
+            d -> lanes.computeIfAbsent(partition.number(), number -> lane(d.shelf(), partition)))
+        .filter(lane -> lane.courier().isWelcome())
+        .map(lane -> attempt(new Wish(partition, lane, kind, memo, foresight), TRIES))
+        .orElseGet(Backlogs::none);
+  }
+
+  private static CompletionStage<Optional<Foreseen>> none() {
+    return CompletableFuture.completedFuture(Optional.empty());
+  }
+
+  private Optional<Lane> lane(BacklogShelf shelf, PartitionId partition) {
+    return shelf
+        .begin(partition.number(), around.holder().id())
+        .map(
+            entry ->
+                new Lane(
+                    new Courier(around, entry, inode -> false),
+                    new ReservedNumbers(around, partition)));
+  }
+
+  private CompletionStage<Optional<Foreseen>> attempt(Wish wish, int tries) {
+    Courier courier = wish.lane().courier();
+    AtomicBoolean lacksNumbers = new AtomicBoolean();
+    Supplier<Optional<Forecast.Place>> places =
+        () -> {
+          Optional<Forecast.Place> place = wish.lane().numbers().take();
+          lacksNumbers.set(place.isEmpty());
+          return place;
+        };
+    Holder.Deferral outcome =
+        around
+            .holder()
+            .defer(
+                wish.partition().number(),
+                FileTime.of(around.clock().instant()),
+                forecast -> wish.foresight().of(forecast, places),
+                change -> courier.add(change, wish.kind() == Kind.OPENING, wish.memo()));
+    if (outcome instanceof Holder.Deferral.Made(Foreseen change)) {
+      courier.added();
+      return CompletableFuture.completedFuture(Optional.of(change));
+    }
+    if (tries == 1 || !(lacksNumbers.get() || outcome instanceof Holder.Deferral.Unclaimed)) {
+      return none();
+    }
+    return (outcome instanceof Holder.Deferral.Unclaimed wanted
+            ? claim(wish.partition(), wanted)
+            : wish.lane().numbers().more())
+        .thenCompose(
+            isAnswered -> {
+              if (!isAnswered) {
+                courier.pause();
+              }
+              return isAnswered ? attempt(wish, tries - 1) : none();
+            });
+  }
+
+  private CompletionStage<Boolean> claim(PartitionId partition, Holder.Deferral.Unclaimed wanted) {
+    Instant asked = around.clock().ownInstant();
+    return around
+        .holder()
+        .claim(partition, wanted)
+        .thenApply(
+            result -> {
+              if (result instanceof Result.Ok<Claimed>(Claimed claimed)) {
+                around.clock().answered(asked, claimed.at());
+              }
+              return result instanceof Result.Ok<Claimed>;
+            });
+  }
+
+  /** Whether the MRC has the change that another process has noted so. */
+  CompletionStage<Result<Boolean>> isTaken(PartitionId partition, Memo.Note note) {
+    CompletionStage<Result<Taken>> answer =
+        around
+            .mrc()
+            .once(
+                partition,
+                r ->
+                    new VolumeCommand.HandOver(
+                        note.a(), 1, List.of(), List.of(), around.opens().get().session(), r));
+    return answer.thenApply(result -> result.map(taken -> taken.upTo() >= note.d()));
+  }
+
+  /** See {@link io.troupe.gateway.delegation.Writes#handOver}. */
+  public CompletionStage<Result<Done>> handOver(int partition) {
+    return courier(partition)
+        .map(Courier::handOver)
+        .orElseGet(() -> CompletableFuture.completedFuture(OK));
+  }
+
+  /** The partitions in which something is deferred. */
+  public List<Integer> behind() {
+    List<Integer> behind = new ArrayList<>(1);
+    lanes.forEach(
+        (partition, lane) -> {
+          if (lane.isPresent() && lane.get().courier().isBehind()) {
+            behind.add(partition);
+          }
+        });
+    return behind;
+  }
+
+  /** The first open of a file ends; false where the MRC has to be told now. */
+  public boolean closes(long inode) {
+    return courier(PartitionId.numberOf(inode)).filter(c -> c.closes(inode)).isPresent();
+  }
+
+  /** What a sync comes to: once it tells that something was not carried out as it was answered. */
+  public Result<Done> synced(Result<Done> result) {
+    deferring.ifPresent(d -> d.pace().synced());
+    return result instanceof Result.Ok<Done> && couriers().filter(Courier::takeConflict).count() > 0
+        ? Result.failed(
+            Errno.EIO, "others have changed the same while this mount was cut off; see its log")
+        : result;
+  }
+
+  /**
+   * Hands over what processes have left that are no more.
+   *
+   * @param isOpen which files are, of those that they have made
+   * @return those of them that are counted as open once by now
+   */
+  public CompletionStage<List<Long>> recover(BacklogShelf shelf, LongPredicate isOpen) {
+    CompletionStage<List<Long>> all = CompletableFuture.completedFuture(List.of());
+    for (BacklogShelf.Entry left : shelf.abandoned()) {
+      all =
+          all.thenCompose(
+              some ->
+                  recover(left, isOpen)
+                      .thenApply(more -> Stream.concat(some.stream(), more).toList()));
+    }
+    return all;
+  }
+
+  private CompletionStage<Stream<Long>> recover(BacklogShelf.Entry left, LongPredicate isOpen) {
+    Courier courier = new Courier(around, left, isOpen);
+    Set<Long> open = courier.uncounted();
+    return courier
+        .handOver()
+        .thenApply(
+            result -> {
+              if (result instanceof Result.Failed<Done> f) {
+                LOG.error(
+                    "volume={} event=backlog-left detail=\"{}\" effect=\"the next mount tries again\"",
+                    around.volume(),
+                    f.detail());
+              }
+              Set<Long> uncounted = courier.uncounted();
+              courier.end();
+              return open.stream().filter(inode -> !uncounted.contains(inode));
+            });
+  }
+
+  /** Defers nothing more; what the MRC does not have by now is left for the next mount. */
+  public void end() {
+    deferring = Optional.empty();
+    couriers().forEach(Courier::end);
+  }
+}

@@ -1,0 +1,271 @@
+package io.troupe.gateway.backlog;
+
+import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.FileType;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.AttributeRules;
+import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.delegation.Foreseen;
+import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.succession.Memo;
+import java.util.Arrays;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.LongFunction;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Changes of the namespace: each is answered here, where that may be, and else by the MRC.
+ *
+ * @param backlogs empty where all go to the MRC
+ */
+public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs) {
+  /** Where a create has come to. */
+  public sealed interface Created {
+    /** It is open once, which the backlog tells the MRC; see {@link Backlogs#closes}. */
+    record Here(FileDescription file) implements Created {}
+
+    /** By a process before, for the same request. */
+    record Before(long inode) implements Created {}
+
+    /** The MRC has to be asked. */
+    record Not() implements Created {}
+  }
+
+  private static <T> CompletionStage<Result<T>> now(T value) {
+    return CompletableFuture.completedFuture(Result.ok(value));
+  }
+
+  private PartitionId partition(long inode) {
+    return PartitionId.ofInode(volume, inode);
+  }
+
+  /**
+   * One of three ways.
+   *
+   * @param carriedOut is told the inode, where a process before has deferred it and died
+   */
+  private <T> CompletionStage<Result<T>> change(
+      long inode,
+      Backlogs.Kind kind,
+      Memo memo,
+      Backlogs.Foresight foresight,
+      Function<Foreseen, T> deferred,
+      LongFunction<CompletionStage<Result<T>>> carriedOut,
+      Supplier<CompletionStage<Result<T>>> atMrc) {
+    if (backlogs.isEmpty() || memo.before().filter(note -> !note.isDeferred()).isPresent()) {
+      return atMrc.get();
+    }
+    if (memo.before().isEmpty()) {
+      return backlogs
+          .get()
+          .defer(partition(inode), kind, memo, foresight)
+          .thenCompose(
+              change -> change.isPresent() ? now(deferred.apply(change.get())) : atMrc.get());
+    }
+    Memo.Note note = memo.before().get();
+    return backlogs
+        .get()
+        .isTaken(partition(inode), note)
+        .thenCompose(
+            taken ->
+                switch (taken) {
+                  case Result.Ok<Boolean>(Boolean isTaken) ->
+                      isTaken ? carriedOut.apply(note.b()) : atMrc.get();
+                  case Result.Failed<Boolean> f -> CompletableFuture.completedFuture(f.as());
+                });
+  }
+
+  private CompletionStage<Result<Attributes>> named(
+      long parent,
+      Backlogs.Foresight foresight,
+      Function<ActorRef<Result<Attributes>>, VolumeCommand.Repeatable> command) {
+    Memo memo = Memo.ofCall();
+    return change(
+        parent,
+        Backlogs.Kind.PLAIN,
+        memo,
+        foresight,
+        Foreseen::attributes,
+        inode -> mrc.ask(partition(inode), r -> new VolumeCommand.GetAttributes(inode, r)),
+        () -> mrc.once(partition(parent), memo, command));
+  }
+
+  private CompletionStage<Result<Done>> done(
+      long parent,
+      Memo memo,
+      Backlogs.Foresight foresight,
+      Runnable beforeMrc,
+      Function<ActorRef<Result<Done>>, VolumeCommand.Repeatable> command) {
+    return change(
+        parent,
+        Backlogs.Kind.PLAIN,
+        memo,
+        foresight,
+        change -> Done.DONE,
+        inode -> now(Done.DONE),
+        () -> {
+          beforeMrc.run();
+          return mrc.once(partition(parent), memo, command);
+        });
+  }
+
+  private static int modeOf(FileType type, int mode) {
+    return type.bits() | (mode & FileType.PERMISSION_MASK);
+  }
+
+  /** A regular file that is open then. */
+  public CompletionStage<Result<Created>> create(
+      long parent, Name name, int mode, Caller caller, Memo memo) {
+    return this.<Created>change(
+        parent,
+        Backlogs.Kind.OPENING,
+        memo,
+        (f, places) ->
+            f.make(
+                parent, name, modeOf(FileType.REGULAR, mode), 0, caller, Optional.empty(), places),
+        change ->
+            new Created.Here(
+                new FileDescription(
+                    change.attributes(),
+                    ((Deferred.Make) change.change()).xlocs(),
+                    Optional.empty())),
+        inode -> now(new Created.Before(inode)),
+        () -> now(new Created.Not()));
+  }
+
+  public CompletionStage<Result<Attributes>> makeNode(
+      long parent, Name name, int mode, int rdev, Caller caller) {
+    Optional<FileType> type =
+        Arrays.stream(FileType.values())
+            .filter(
+                t ->
+                    t.bits() == (mode & FileType.MASK)
+                        && t != FileType.DIRECTORY
+                        && t != FileType.SYMLINK)
+            .findAny();
+    return named(
+        parent,
+        (f, places) ->
+            type.flatMap(
+                t -> f.make(parent, name, modeOf(t, mode), rdev, caller, Optional.empty(), places)),
+        r -> new VolumeCommand.MakeNode(parent, name, mode, rdev, caller, r));
+  }
+
+  public CompletionStage<Result<Attributes>> makeDirectory(
+      long parent, Name name, int mode, Caller caller) {
+    return named(
+        parent,
+        (f, places) ->
+            f.make(
+                parent,
+                name,
+                modeOf(FileType.DIRECTORY, mode),
+                0,
+                caller,
+                Optional.empty(),
+                places),
+        r -> new VolumeCommand.MakeDirectory(parent, name, mode, caller, r));
+  }
+
+  public CompletionStage<Result<Attributes>> makeSymlink(
+      long parent, Name name, byte[] target, Caller caller) {
+    return named(
+        parent,
+        (f, places) ->
+            target.length == 0 || target.length > AttributeRules.MAX_TARGET_BYTES
+                ? Optional.empty()
+                : f.make(
+                    parent,
+                    name,
+                    modeOf(FileType.SYMLINK, 0777),
+                    0,
+                    caller,
+                    Optional.of(target),
+                    places),
+        r -> new VolumeCommand.MakeSymlink(parent, name, target, caller, r));
+  }
+
+  public CompletionStage<Result<Attributes>> link(long inode, long parent, Name name) {
+    return named(
+        parent,
+        (f, places) -> f.link(inode, parent, name),
+        r -> new VolumeCommand.Link(inode, parent, name, r));
+  }
+
+  /**
+   * @param beforeMrc is run where that is asked
+   */
+  public CompletionStage<Result<Done>> unlink(long parent, Name name, Runnable beforeMrc) {
+    return done(
+        parent,
+        Memo.ofCall(),
+        (f, places) -> f.unlink(parent, name),
+        beforeMrc,
+        r -> new VolumeCommand.Unlink(parent, name, r));
+  }
+
+  /**
+   * @param beforeMrc is run where that is asked
+   */
+  public CompletionStage<Result<Done>> rename(
+      long parent,
+      Name name,
+      long newParent,
+      Name newName,
+      RenameMode mode,
+      Memo memo,
+      Runnable beforeMrc) {
+    return done(
+        parent,
+        memo,
+        (f, places) ->
+            mode == RenameMode.REPLACE || mode == RenameMode.NO_REPLACE
+                ? f.rename(parent, name, newParent, newName, mode.mayReplace())
+                : Optional.empty(),
+        beforeMrc,
+        r -> new VolumeCommand.Rename(parent, name, newParent, newName, mode, r));
+  }
+
+  private CompletionStage<Result<Attributes>> ofInode(
+      long inode,
+      Backlogs.Kind kind,
+      Backlogs.Foresight foresight,
+      Function<ActorRef<Result<Attributes>>, VolumeCommand.Repeatable> command) {
+    Supplier<CompletionStage<Result<Attributes>>> atMrc =
+        () -> mrc.about(inode).once(partition(inode), command);
+    return change(
+        inode, kind, Memo.NONE, foresight, Foreseen::attributes, same -> atMrc.get(), atMrc);
+  }
+
+  public CompletionStage<Result<Attributes>> setAttributes(long inode, AttributeChange change) {
+    return ofInode(
+        inode,
+        Backlogs.Kind.PLAIN,
+        (f, places) -> f.setAttributes(inode, change),
+        r -> new VolumeCommand.SetAttributes(inode, change, r));
+  }
+
+  /** See {@link VolumeCommand.ReportSize}. */
+  public CompletionStage<Result<Attributes>> reportSize(
+      long inode, int epoch, long sizeBytes, FileTime mtime, boolean clearPrivileges) {
+    return ofInode(
+        inode,
+        Backlogs.Kind.REPORT,
+        (f, places) -> f.reportSize(inode, epoch, sizeBytes, mtime, clearPrivileges),
+        r -> new VolumeCommand.ReportSize(inode, epoch, sizeBytes, mtime, clearPrivileges, r));
+  }
+}

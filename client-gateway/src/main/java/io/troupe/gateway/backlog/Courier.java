@@ -1,0 +1,247 @@
+package io.troupe.gateway.backlog;
+
+import io.troupe.actors.delegation.Taken;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.delegation.Foreseen;
+import io.troupe.gateway.succession.Memo;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.function.LongPredicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Hands one {@link Backlog} over: when a batch is full, when somebody waits, or after a moment.
+ * What is not answered it sends again for as long as this client lives. Thread-safe.
+ */
+final class Courier {
+  private static final Logger LOG = LoggerFactory.getLogger(Courier.class);
+
+  /** A timer may take a tenth of a second more. */
+  private static final Duration DELAY = Duration.ofMillis(10);
+
+  private record Waiter(long number, CompletableFuture<Result<Done>> over) {}
+
+  private final Backlogs.Around around;
+  private final PartitionId partition;
+  private final BacklogShelf.Entry entry;
+  private final Backlog backlog;
+  private final List<Waiter> waiters = new ArrayList<>();
+  private boolean isDue;
+  private boolean hasEnded;
+  private long unwelcomeUntil;
+  private volatile boolean isBehind;
+  private final AtomicBoolean hasMisled = new AtomicBoolean();
+
+  /**
+   * @param isOpen which files are, of those that it makes
+   */
+  Courier(Backlogs.Around around, BacklogShelf.Entry entry, LongPredicate isOpen) {
+    this.around = around;
+    this.partition = new PartitionId(around.volume(), entry.partition());
+    this.entry = entry;
+    this.unwelcomeUntil = around.timer().nanos();
+    this.backlog = new Backlog(entry.file(), isOpen, unwelcomeUntil);
+    this.isBehind = backlog.size() > 0;
+  }
+
+  /** Whether the MRC may lack something. */
+  boolean isBehind() {
+    return isBehind;
+  }
+
+  /** Whether a change was not carried out as it was answered, since this was last asked. */
+  boolean takeConflict() {
+    return hasMisled.getAndSet(false);
+  }
+
+  synchronized boolean isWelcome() {
+    return !hasEnded && around.timer().nanos() - unwelcomeUntil >= 0;
+  }
+
+  /** It takes nothing for a second. */
+  synchronized void pause() {
+    unwelcomeUntil = around.timer().nanos() + Duration.ofSeconds(1).toNanos();
+  }
+
+  /** False where it takes no more now; else {@link #added} follows. */
+  synchronized boolean add(Foreseen change, boolean opens, Memo memo) {
+    boolean isAdded =
+        !hasEnded
+            && backlog.add(
+                change.change(),
+                change.subjects(),
+                opens,
+                around.timer().nanos(),
+                number ->
+                    memo.note(
+                        Memo.Note.deferred(
+                            entry.file().holder(), change.attributes().inode(), number)));
+    isBehind |= isAdded;
+    return isAdded;
+  }
+
+  /** To be called without a monitor. */
+  void added() {
+    boolean isNow;
+    synchronized (this) {
+      isNow = backlog.size() >= Backlog.FULL_BATCH || !waiters.isEmpty();
+    }
+    if (isNow) {
+      send();
+    } else {
+      sendSoon();
+    }
+  }
+
+  private void sendSoon() {
+    synchronized (this) {
+      if (isDue || !isBehind || hasEnded) {
+        return;
+      }
+      isDue = true;
+    }
+    around
+        .timer()
+        .after(
+            DELAY,
+            () -> {
+              synchronized (this) {
+                isDue = false;
+              }
+              send();
+            });
+  }
+
+  synchronized boolean closes(long inode) {
+    return backlog.closes(inode);
+  }
+
+  synchronized Set<Long> uncounted() {
+    return backlog.uncounted();
+  }
+
+  /** Completes when the MRC has all that is there now, or has not answered in time. */
+  CompletionStage<Result<Done>> handOver() {
+    CompletableFuture<Result<Done>> over = new CompletableFuture<>();
+    synchronized (this) {
+      if (!isBehind || hasEnded) {
+        return CompletableFuture.completedFuture(isBehind ? closed() : Result.ok(Done.DONE));
+      }
+      waiters.add(new Waiter(backlog.last(), over));
+    }
+    send();
+    return over;
+  }
+
+  private Result<Done> closed() {
+    return Result.failed(Errno.EIO, "volume " + partition.volume() + " was closed");
+  }
+
+  private void send() {
+    Optional<Backlog.Batch> next;
+    synchronized (this) {
+      next = hasEnded ? Optional.empty() : backlog.next();
+    }
+    if (next.isEmpty()) {
+      return;
+    }
+    Backlog.Batch batch = next.get();
+    NewOpens opens = around.opens().get();
+    opens.tellCloses(partition);
+    Map<Long, Consumer<Boolean>> counting = new HashMap<>();
+    batch.opens().forEach((inode, number) -> counting.put(number, opens.counting(inode)));
+    long holder = entry.file().holder();
+    List<Long> open = List.copyOf(batch.opens().keySet());
+    CompletionStage<Result<Taken>> answer =
+        around
+            .mrc()
+            .once(
+                partition,
+                r ->
+                    new VolumeCommand.HandOver(
+                        holder, batch.first(), batch.changes(), open, opens.session(), r));
+    var unused =
+        answer
+            .exceptionally(failure -> Result.failed(Errno.EIO, "nobody could be asked: " + failure))
+            .thenAccept(result -> answered(batch, counting, result));
+  }
+
+  private void answered(
+      Backlog.Batch batch, Map<Long, Consumer<Boolean>> counting, Result<Taken> result) {
+    long upTo =
+        switch (result) {
+          case Result.Ok<Taken>(Taken taken) -> taken(taken);
+          case Result.Failed<Taken> f ->
+              f.errno() == Errno.ESTALE ? Long.MAX_VALUE : 0; // with its volume
+        };
+    counting.forEach((number, counted) -> counted.accept(number <= upTo));
+    Backlog.Over over;
+    synchronized (this) {
+      if (hasEnded) {
+        return;
+      }
+      over = backlog.answered(upTo);
+    }
+    around.holder().handedOver(over.subjects());
+    over.closed().forEach(around.opens().get()::close);
+    tellWaiters(result);
+    if (upTo >= batch.first()) {
+      added();
+    } else {
+      sendSoon();
+    }
+  }
+
+  private long taken(Taken taken) {
+    if (!taken.isWelcome()) {
+      pause();
+    }
+    if (!taken.conflicts().isEmpty()) {
+      taken
+          .conflicts()
+          .forEach(what -> LOG.error("partition={} event=conflict detail=\"{}\"", partition, what));
+      hasMisled.set(true);
+      around.holder().misled(partition.number());
+    }
+    return taken.upTo();
+  }
+
+  private void tellWaiters(Result<?> result) {
+    List<Waiter> told;
+    synchronized (this) {
+      isBehind = backlog.size() > 0;
+      told =
+          waiters.stream()
+              .filter(w -> result instanceof Result.Failed<?> || backlog.isTaken(w.number()))
+              .toList();
+      waiters.removeAll(told);
+    }
+    told.forEach(w -> w.over().complete(result.map(taken -> Done.DONE)));
+  }
+
+  /** What is left stays for the next mount. */
+  void end() {
+    synchronized (this) {
+      if (hasEnded) {
+        return;
+      }
+      hasEnded = true;
+      entry.putBack();
+    }
+    tellWaiters(closed());
+  }
+}

@@ -1,0 +1,75 @@
+package io.troupe.gateway.backlog;
+
+import io.troupe.actors.delegation.Subjects;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.delegation.Holder;
+import io.troupe.gateway.ports.Mrc;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.stream.LongStream;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/** Reads of the namespace: from what is held, else by the MRC, behind what is deferred of it. */
+public record HeldReads(VolumeId volume, Mrc mrc, Holder holder) {
+  private PartitionId partition(long inode) {
+    return PartitionId.ofInode(volume, inode);
+  }
+
+  /** Of one inode. */
+  public <T> CompletionStage<Result<T>> of(
+      long inode, Function<ActorRef<Result<T>>, VolumeCommand.Read> command) {
+    return mrc.about(inode).read(partition(inode), command);
+  }
+
+  public CompletionStage<Result<Attributes>> attributes(long inode) {
+    Optional<Attributes> held = holder.attributes(inode);
+    return held.isPresent()
+        ? CompletableFuture.completedFuture(Result.ok(held.get()))
+        : of(inode, r -> new VolumeCommand.GetAttributes(inode, r));
+  }
+
+  public CompletionStage<Result<Attributes>> lookup(long parent, Name name) {
+    OptionalLong target = holder.target(parent, name);
+    if (target.isPresent() && target.getAsLong() == 0) {
+      return CompletableFuture.completedFuture(Result.failed(Errno.ENOENT));
+    }
+    Optional<Attributes> held =
+        target.isPresent() ? holder.attributes(target.getAsLong()) : Optional.empty();
+    if (held.isPresent()) {
+      return CompletableFuture.completedFuture(Result.ok(held.get()));
+    }
+    return mrc.about(Subjects.ofName(parent, name))
+        .read(
+            partition(parent),
+            r -> new VolumeCommand.Lookup(parent, name, r),
+            (Result<Attributes> found) ->
+                switch (found) {
+                  case Result.Ok<Attributes>(Attributes a) -> LongStream.of(a.inode());
+                  // It may not have the directory yet.
+                  case Result.Failed<Attributes> f ->
+                      f.errno() == Errno.ENOENT ? LongStream.empty() : LongStream.of(parent);
+                });
+  }
+
+  public CompletionStage<Result<DirectoryPage>> list(
+      long directory, long afterCookie, int maxEntries) {
+    return mrc.about(directory)
+        .read(
+            partition(directory),
+            r -> new VolumeCommand.ReadDirectory(directory, afterCookie, maxEntries, r),
+            (Result<DirectoryPage> found) ->
+                found instanceof Result.Ok<DirectoryPage>(DirectoryPage page)
+                    ? page.entries().stream().mapToLong(e -> e.attributes().inode())
+                    : LongStream.empty());
+  }
+}

@@ -1,0 +1,219 @@
+package io.troupe.gateway.delegation;
+
+import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.AttributeRules;
+import java.util.ArrayList;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Supplier;
+
+/**
+ * Tells what one change comes to, where that is certain: all that it concerns is known, and held
+ * alone, and it succeeds. Failures are left to the MRC. It changes nothing; no I/O, no clock.
+ */
+public final class Forecast {
+  /** The number of an inode to be, and where its content goes. */
+  public record Place(long inode, XLocSet xlocs) {}
+
+  private final HeldCache cache;
+  private final int partition;
+  private final FileTime now;
+  private final Set<Long> unclaimed = new LinkedHashSet<>(0);
+
+  /** Of all but those that are named. */
+  private Supplier<List<Long>> likely = List::of;
+
+  Forecast(HeldCache cache, int partition, FileTime now) {
+    this.cache = cache;
+    this.partition = partition;
+    this.now = now;
+  }
+
+  /** What would have to be held alone. */
+  Set<Long> unclaimed() {
+    return unclaimed;
+  }
+
+  /** What the next changes are likely to need. */
+  List<Long> likely() {
+    return likely.get();
+  }
+
+  private Optional<Attributes> known(long inode) {
+    return PartitionId.numberOf(inode) == partition
+        ? cache.attributes(inode).filter(a -> a.nlink() > 0)
+        : Optional.empty();
+  }
+
+  private Optional<Attributes> directory(long inode) {
+    return known(inode).filter(Attributes::isDirectory);
+  }
+
+  private Optional<Attributes> target(long directory, Name name) {
+    long inode = cache.target(directory, name);
+    return inode > 0 ? known(inode) : Optional.empty();
+  }
+
+  private boolean areClaimed(long... inodes) {
+    for (long inode : inodes) {
+      if (!cache.isClaimed(inode)) {
+        unclaimed.add(inode);
+      }
+    }
+    return unclaimed.isEmpty();
+  }
+
+  /**
+   * A new inode.
+   *
+   * @param mode with its type
+   * @param places is asked when all else is given
+   */
+  public Optional<Foreseen> make(
+      long parent,
+      Name name,
+      int mode,
+      int rdev,
+      Caller caller,
+      Optional<byte[]> target,
+      Supplier<Optional<Place>> places) {
+    Optional<Attributes> directory = directory(parent);
+    if (directory.isEmpty() || cache.target(parent, name) != 0 || !areClaimed(parent)) {
+      return Optional.empty();
+    }
+    return places
+        .get()
+        .map(
+            place -> {
+              Attributes made =
+                  AttributeRules.made(
+                      directory.get(),
+                      place.inode(),
+                      mode,
+                      rdev,
+                      caller,
+                      target.map(t -> t.length).orElse(0),
+                      now);
+              Optional<XLocSet> xlocs = Optional.of(place.xlocs()).filter(x -> made.isRegular());
+              return new Foreseen(
+                  new Deferred.Make(
+                      now, parent, name, made.inode(), mode, rdev, caller, xlocs, target),
+                  List.of(
+                      made,
+                      AttributeRules.touched(directory.get(), made.isDirectory() ? 1 : 0, now)),
+                  List.of(new Held.Entry(parent, name, made.inode())));
+            });
+  }
+
+  public Optional<Foreseen> link(long inode, long parent, Name name) {
+    Optional<Attributes> directory = directory(parent);
+    Optional<Attributes> linked =
+        known(inode).filter(a -> !a.isDirectory() && a.nlink() < AttributeRules.MAX_LINKS);
+    if (directory.isEmpty()
+        || linked.isEmpty()
+        || cache.target(parent, name) != 0
+        || !areClaimed(parent, inode)) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Foreseen(
+            new Deferred.Link(now, parent, name, inode),
+            List.of(
+                AttributeRules.linked(linked.get(), 1, now),
+                AttributeRules.touched(directory.get(), 0, now)),
+            List.of(new Held.Entry(parent, name, inode))));
+  }
+
+  public Optional<Foreseen> unlink(long parent, Name name) {
+    Optional<Attributes> directory = directory(parent);
+    Optional<Attributes> found = target(parent, name).filter(a -> !a.isDirectory());
+    likely = () -> cache.beside(parent, name);
+    if (directory.isEmpty() || found.isEmpty() || !areClaimed(parent, found.get().inode())) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Foreseen(
+            new Deferred.Unlink(now, parent, name, found.get().inode()),
+            List.of(
+                AttributeRules.linked(found.get(), -1, now),
+                AttributeRules.touched(directory.get(), 0, now)),
+            List.of(new Held.Entry(parent, name, 0))));
+  }
+
+  /** Whether a directory may go elsewhere, or be replaced, only the MRC can tell. */
+  public Optional<Foreseen> rename(
+      long parent, Name name, long newParent, Name newName, boolean mayReplace) {
+    Optional<Attributes> from = directory(parent);
+    Optional<Attributes> to = directory(newParent);
+    Optional<Attributes> found =
+        target(parent, name).filter(a -> !a.isDirectory() || parent == newParent);
+    if (from.isEmpty() || to.isEmpty() || found.isEmpty()) {
+      return Optional.empty();
+    }
+    Attributes moved = found.get();
+    long there = cache.target(newParent, newName);
+    Optional<Attributes> replaced =
+        target(newParent, newName)
+            .filter(
+                a ->
+                    mayReplace
+                        && !a.isDirectory()
+                        && !moved.isDirectory()
+                        && there != moved.inode());
+    likely = () -> cache.beside(parent, name);
+    if ((there != 0 && replaced.isEmpty())
+        || !areClaimed(parent, newParent, moved.inode(), there == 0 ? parent : there)) {
+      return Optional.empty();
+    }
+    List<Attributes> inodes = new ArrayList<>(4);
+    inodes.add(AttributeRules.linked(moved, 0, now));
+    inodes.add(AttributeRules.touched(from.get(), 0, now));
+    inodes.add(AttributeRules.touched(to.get(), 0, now));
+    replaced.ifPresent(a -> inodes.add(AttributeRules.linked(a, -1, now)));
+    return Optional.of(
+        new Foreseen(
+            new Deferred.Rename(now, parent, name, moved.inode(), newParent, newName, there),
+            inodes,
+            List.of(
+                new Held.Entry(parent, name, 0),
+                new Held.Entry(newParent, newName, moved.inode()))));
+  }
+
+  /** To claim one inode for this would take as long as to have it changed. */
+  private Optional<Attributes> claimed(long inode) {
+    return known(inode).filter(a -> cache.isClaimed(inode));
+  }
+
+  public Optional<Foreseen> setAttributes(long inode, AttributeChange change) {
+    return claimed(inode)
+        .filter(a -> change.newFileReplicas() == 0)
+        .map(
+            a ->
+                new Foreseen(
+                    new Deferred.SetAttributes(now, inode, change),
+                    List.of(AttributeRules.changed(a, change, now)),
+                    List.of()));
+  }
+
+  public Optional<Foreseen> reportSize(
+      long inode, int epoch, long sizeBytes, FileTime mtime, boolean clearPrivileges) {
+    return claimed(inode)
+        .filter(a -> a.isRegular() && a.truncateEpoch() == epoch)
+        .map(a -> clearPrivileges ? AttributeRules.withoutPrivileges(a) : a)
+        .map(
+            a ->
+                new Foreseen(
+                    new Deferred.ReportSize(now, inode, epoch, sizeBytes, mtime, clearPrivileges),
+                    List.of(AttributeRules.reported(a, sizeBytes, Optional.of(mtime), now)),
+                    List.of()));
+  }
+}

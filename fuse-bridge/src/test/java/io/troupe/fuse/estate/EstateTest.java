@@ -1,0 +1,89 @@
+package io.troupe.fuse.estate;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.locks.Lock;
+import io.troupe.actors.locks.LockOwner;
+import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.succession.Succession;
+import java.lang.foreign.Arena;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+
+/** What one process has noted the next one finds, in the same memory. */
+final class EstateTest {
+  private static final Estate.Mount MOUNT = new Estate.Mount(Path.of("/mnt/a b"), 57, 45, 1L << 39);
+  private static final LockOwner OWNER = new LockOwner(0, 11, false);
+
+  private final MemorySegment memory = Arena.ofAuto().allocate(1 << 16, Long.BYTES);
+  private final Estate first = Estate.begin(memory, MOUNT);
+
+  private Estate next() {
+    return Estate.left(memory).orElseThrow();
+  }
+
+  @Test
+  void hasTheMountAndWhoHasServedIt() {
+    first.identity(new Succession.Identity(-3, "session-x"));
+
+    assertThat(next().mount()).isEqualTo(MOUNT);
+    assertThat(next().identity()).isEqualTo(new Succession.Identity(-3, "session-x"));
+  }
+
+  @Test
+  void isLeftAloneWhereItsFormatIsUnknown() {
+    memory.set(ValueLayout.JAVA_LONG, 0, 2);
+
+    assertThat(Estate.left(memory)).isEmpty();
+  }
+
+  @Test
+  void hasHandlesThatAreOpenWithTheirLastWrites() {
+    Succession.Written cut = new Succession.Written(1, 5, new FileTime(1_800_000_000, 7));
+    first.handles().opened(1, 100, false, 2);
+    first.handles().opened(2, 200, true, 4);
+    first.handles().written(2, () -> Optional.of(new Succession.Written(0, 900, FileTime.EPOCH)));
+    first.handles().written(2, () -> Optional.of(cut));
+    first.handles().released(1);
+    first.handles().opened(3, 300, false, 6);
+
+    assertThat(next().handles().all())
+        .containsExactlyInAnyOrder(
+            new NotedHandles.Handle(new Succession.Inherited(2, 200, Optional.of(cut)), true, 4),
+            new NotedHandles.Handle(new Succession.Inherited(3, 300, Optional.empty()), false, 6));
+  }
+
+  @Test
+  void hasLocksAsTheyAreSplit() {
+    first.locks().locked(100, new Lock(OWNER, 1, true, 0, 99, 42));
+    first.locks().locked(200, new Lock(OWNER, 2, false, 0, 9, 42));
+    first.locks().unlocks(100, OWNER, 10, 19);
+    first.locks().closes(200, 2);
+
+    assertThat(next().locks().all()).containsOnlyKeys(100L);
+    assertThat(next().locks().all().get(100L))
+        .containsExactlyInAnyOrder(
+            new Lock(OWNER, 1, true, 0, 9, 42), new Lock(OWNER, 1, true, 20, 99, 42));
+  }
+
+  @Test
+  void hasTheLastNoteOfARequestUntilItIsAnswered() {
+    NotedRequests.Noted answered = first.requests().of(2);
+    NotedRequests.Noted open = first.requests().of(4);
+    AtomicBoolean isFree = new AtomicBoolean();
+    answered.note(new Memo.Note(1, 1, 1, 1));
+    open.note(new Memo.Note(2, 2, 2, 2));
+    open.note(new Memo.Note(3, 4, 5, 6));
+    open.afterwards(() -> isFree.set(true));
+    answered.answered();
+
+    assertThat(next().requests().of(2).before()).isEmpty();
+    assertThat(next().requests().of(4).before()).contains(new Memo.Note(3, 4, 5, 6));
+    assertThat(isFree).isFalse();
+  }
+}

@@ -1,0 +1,132 @@
+package io.troupe.mrc.volume;
+
+import io.troupe.actors.delegation.Claimed;
+import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.delegation.Reserved;
+import io.troupe.actors.delegation.Taken;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.delegation.Author;
+import io.troupe.mrc.delegation.Grants;
+import io.troupe.mrc.namespace.Namespace;
+import io.troupe.mrc.placement.DirectoryPlacement;
+import java.time.Clock;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+
+/** What a Volume does for holders that answer changes by themselves, and hand them over later. */
+final class HandOvers {
+  /** Their places are as old as the last of them. */
+  private static final int RESERVED = 128;
+
+  /** A number is used within a second, and handed over before its holder is given up. */
+  private static final Duration OUTSTANDING = Duration.ofSeconds(30);
+
+  private final Namespace namespace;
+  private final DirectoryPlacement directories;
+  private final Grants grants;
+  private final Opens opens;
+  private final TouchedFiles touched;
+  private final Consumer<QueuedChange<?>> changes;
+  private final Supplier<Room> room;
+  private final Clock clock;
+
+  /** By second the lowest number that was reserved in it, of the last few. */
+  private final NavigableMap<Long, Long> reserved = new TreeMap<>();
+
+  HandOvers(
+      Namespace namespace,
+      DirectoryPlacement directories,
+      Grants grants,
+      Opens opens,
+      TouchedFiles touched,
+      Consumer<QueuedChange<?>> changes,
+      Supplier<Room> room,
+      Clock clock) {
+    this.namespace = namespace;
+    this.directories = directories;
+    this.grants = grants;
+    this.opens = opens;
+    this.touched = touched;
+    this.changes = changes;
+    this.room = room;
+    this.clock = clock;
+  }
+
+  private boolean areWelcome() {
+    return room.get() == Room.THERE && opens.hasRoom();
+  }
+
+  void claim(VolumeCommand.Claim c) {
+    List<Long> possible =
+        c.inodes().stream()
+            .limit(areWelcome() ? VolumeCommand.MAX_CLAIMED : 0)
+            .filter(inode -> namespace.isForeseeable(inode, directories))
+            .toList();
+    c.replyTo()
+        .tell(
+            Result.ok(
+                new Claimed(grants.claim(c.holder(), possible), FileTime.of(clock.instant()))));
+  }
+
+  void reserve(VolumeCommand.Reserve c) {
+    changes.accept(
+        QueuedChange.<Reserved>growing(
+            n ->
+                areWelcome()
+                    ? n.reserve(RESERVED)
+                    : Result.failed(Errno.ENOSPC, "too much is open"),
+            result -> {
+              if (result instanceof Result.Ok<Reserved>(Reserved numbers)) {
+                outstanding().putIfAbsent(clock.instant().getEpochSecond(), numbers.first());
+              }
+              c.replyTo().tell(result);
+            }));
+  }
+
+  private NavigableMap<Long, Long> outstanding() {
+    reserved.headMap(clock.instant().minus(OUTSTANDING).getEpochSecond()).clear();
+    return reserved;
+  }
+
+  /** Whether a holder may have made an inode of which the records know nothing yet. */
+  boolean mayCome(long inode) {
+    return grants.awaitsHolders()
+        || outstanding().values().stream().anyMatch(first -> first <= inode);
+  }
+
+  QueuedChange<Taken> take(VolumeCommand.HandOver c, Optional<Attempt> attempt) {
+    List<Long> made = new ArrayList<>();
+    return QueuedChange.<Taken>reclaimingAndOpening(
+            n -> {
+              made.clear(); // a batch may be begun anew
+              opens.areAboutToBe(c.opens());
+              return n.take(c, change -> note(change, made));
+            },
+            (result, recalled) -> {
+              if (result instanceof Result.Ok<Taken>) {
+                opens.handedOver(c, attempt.map(Attempt::operation), made);
+              }
+              c.replyTo().tell(result.map(t -> new Taken(t.upTo(), t.conflicts(), areWelcome())));
+            })
+        .by(new Author(c.holder(), Author.Waits.FOR_NONE))
+        .leaving(taken -> made);
+  }
+
+  private void note(Deferred change, List<Long> made) {
+    if (change instanceof Deferred.Make c) {
+      made.add(c.inode());
+    } else if (change instanceof Deferred.SetAttributes c && c.change().mtime().isPresent()) {
+      touched.add(c.inode(), c.at());
+    }
+  }
+}

@@ -1,0 +1,46 @@
+package io.troupe.mrc.volume;
+
+import io.troupe.actors.delegation.Deferred;
+import io.troupe.gateway.backlog.BacklogFile;
+import io.troupe.gateway.backlog.BacklogShelf;
+import io.troupe.lsm.tool.Entry;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/** Backlogs in memory, which outlive a simulated process. */
+final class MemoryShelf implements BacklogShelf, BacklogFile.Codec {
+  private record Kept(int partition, BacklogFile file) implements Entry {
+    @Override
+    public void putBack() {}
+  }
+
+  private final List<Deferred> changes = new ArrayList<>();
+  private final List<Entry> all = new ArrayList<>();
+
+  @Override
+  public Optional<Entry> begin(int partition, long holder) {
+    // Room for some twenty: it wraps, and is full at times.
+    all.add(
+        new Kept(partition, BacklogFile.begin(MemorySegment.ofArray(new long[50]), this, holder)));
+    return Optional.of(all.getLast());
+  }
+
+  @Override
+  public List<Entry> abandoned() {
+    return List.copyOf(all);
+  }
+
+  @Override
+  public byte[] encode(Deferred change) {
+    changes.add(change);
+    return ByteBuffer.allocate(Integer.BYTES).putInt(changes.size() - 1).array();
+  }
+
+  @Override
+  public Deferred decode(byte[] bytes) {
+    return changes.get(ByteBuffer.wrap(bytes).getInt());
+  }
+}
