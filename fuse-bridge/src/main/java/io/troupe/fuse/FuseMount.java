@@ -9,6 +9,7 @@ import io.troupe.fuse.estate.Inheritance;
 import io.troupe.fuse.estate.Keeper;
 import io.troupe.fuse.libc.Descriptors;
 import io.troupe.fuse.libc.Mounts;
+import io.troupe.fuse.mount.Backstage;
 import io.troupe.fuse.mount.Connection;
 import io.troupe.fuse.mount.MountException;
 import io.troupe.fuse.mount.MountPoint;
@@ -17,6 +18,7 @@ import io.troupe.fuse.ops.Caching;
 import io.troupe.fuse.ops.Operations;
 import io.troupe.fuse.protocol.InitFlags;
 import io.troupe.fuse.protocol.InitIn;
+import io.troupe.fuse.protocol.Roots;
 import io.troupe.fuse.protocol.Validity;
 import io.troupe.fuse.transport.Channel;
 import io.troupe.fuse.transport.DeviceChannel;
@@ -120,7 +122,10 @@ public final class FuseMount implements AutoCloseable {
     Operations operations =
         new Operations(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
     // What the dead one has let the kernel keep nobody can recall: others wait until that is over.
-    long valid = Math.min(settings.entryTimeout().toMillis(), LONGEST_VALID.toMillis());
+    long valid =
+        Math.min(
+            Math.max(settings.entryTimeout().toMillis(), settings.attributeTimeout().toMillis()),
+            LONGEST_VALID.toMillis());
     Thread.sleep(Math.max(0, valid - ManagementFactory.getRuntimeMXBean().getUptime()));
     operations.takeOver(left.estate());
     List<DeviceChannel> channels = left.channels().stream().map(DeviceChannel::of).toList();
@@ -169,9 +174,34 @@ public final class FuseMount implements AutoCloseable {
       throws IOException {
     Path path = MountPoint.prepare(directory, mounter);
     fs.succession().ifPresent(Succession::begin);
+    Optional<Backstage> backstage =
+        settings.roots() == Roots.TWO ? Backstage.ifPossible(mounter) : Optional.empty();
+    if (backstage.isEmpty()) {
+      return mount(fs, path, path, settings, mounter, successor);
+    }
+    try (Backstage stage = backstage.get()) {
+      FuseMount mount = mount(fs, stage.path(), path, settings, mounter, successor);
+      stage.showOn(path);
+      return mount;
+    }
+  }
+
+  /**
+   * @param at where it is mounted; another place than its path for one with a second root
+   */
+  private static FuseMount mount(
+      InodeFileSystem fs,
+      Path at,
+      Path path,
+      FuseSettings settings,
+      Mounter mounter,
+      Optional<List<String>> successor)
+      throws IOException {
     Operations operations =
         new Operations(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
-    DeviceChannel first = mounter.mount(path, settings.options());
+    Roots roots = at.equals(path) ? Roots.ONE : Roots.TWO;
+    operations.number(roots);
+    DeviceChannel first = mounter.mount(at, settings.options());
     List<DeviceChannel> channels = new ArrayList<>();
     channels.add(first);
     RequestPool pool = new RequestPool(settings.requests());
@@ -182,10 +212,10 @@ public final class FuseMount implements AutoCloseable {
         channels.add(first.another());
       }
       operations.notifyBy(first);
-      Connection connection = Connection.of(path);
+      Connection connection = Connection.of(at);
       InitIn kernel = operations.offer();
       Estate.Mount agreed =
-          new Estate.Mount(path, connection.minor(), kernel.minor(), kernel.flags());
+          new Estate.Mount(path, connection.minor(), kernel.minor(), kernel.flags(), roots);
       Keeper keeper =
           successor.isPresent()
               ? Keeper.start(bequeath(operations, agreed, channels), successor.get())
@@ -206,7 +236,7 @@ public final class FuseMount implements AutoCloseable {
       return mount;
     } finally {
       if (!serving) {
-        mounter.unmount(path, true);
+        mounter.unmount(at, true);
         channels.forEach(Channel::close);
         pool.close();
       }
@@ -318,7 +348,7 @@ public final class FuseMount implements AutoCloseable {
       }
     } catch (TimeoutException e) {
       LOG.error(
-          "not all could be made durable at unmount: no answer within {} s; are all nodes there?",
+          "not all could be made durable at unmount: no answer within {} s; are all roots there?",
           settings.unmountTimeout().toSeconds());
     } catch (ExecutionException | CompletionException e) {
       LOG.error("not all could be made durable at unmount", e);

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import io.troupe.fuse.mount.MountOptions;
 import io.troupe.fuse.mount.Restriction;
+import io.troupe.fuse.protocol.Roots;
 import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Locale;
@@ -22,6 +23,7 @@ import java.util.Set;
  * @param autoInvalidate drop pages of open files whose attributes show a change
  * @param readAheadBytes 0 leaves the kernel's default
  * @param options how the kernel mounts it
+ * @param roots that it has where it may
  */
 public record FuseSettings(
     String volume,
@@ -34,7 +36,8 @@ public record FuseSettings(
     boolean autoInvalidate,
     long readAheadBytes,
     MountOptions options,
-    Duration unmountTimeout) {
+    Duration unmountTimeout,
+    Roots roots) {
 
   private static final int MAX_THREADS = 256;
   private static final int MAX_REQUESTS = 4096;
@@ -60,6 +63,34 @@ public record FuseSettings(
     check(unmountTimeout.isPositive(), "unmount-timeout must be positive");
   }
 
+  /** Of a mount with one root. */
+  public FuseSettings(
+      String volume,
+      int threads,
+      int requests,
+      Duration entryTimeout,
+      Duration attributeTimeout,
+      Duration negativeTimeout,
+      boolean keepCache,
+      boolean autoInvalidate,
+      long readAheadBytes,
+      MountOptions options,
+      Duration unmountTimeout) {
+    this(
+        volume,
+        threads,
+        requests,
+        entryTimeout,
+        attributeTimeout,
+        negativeTimeout,
+        keepCache,
+        autoInvalidate,
+        readAheadBytes,
+        options,
+        unmountTimeout,
+        Roots.ONE);
+  }
+
   /**
    * Parses the section.
    *
@@ -80,7 +111,10 @@ public record FuseSettings(
         fuse.getBoolean("auto-invalidate"),
         fuse.getBytes("read-ahead"),
         options(fuse, volume),
-        fuse.getDuration("unmount-timeout"));
+        fuse.getDuration("unmount-timeout"),
+        choice(fuse, "second-root").orElse(fuse.getString("source").isEmpty())
+            ? Roots.TWO
+            : Roots.ONE);
   }
 
   private static MountOptions options(Config fuse, String volume) {
@@ -93,9 +127,7 @@ public record FuseSettings(
           }
         });
     return new MountOptions(
-        source.isEmpty() ? "troupe:" + volume : source,
-        allowOther(fuse.getString("allow-other")),
-        restrictions);
+        source.isEmpty() ? "troupe:" + volume : source, choice(fuse, "allow-other"), restrictions);
   }
 
   /** Whether reading does: a volume that nothing can be changed in stays as it is. */
@@ -104,14 +136,15 @@ public record FuseSettings(
         && !options.restrictions().contains(Restriction.NO_ACCESS_TIMES);
   }
 
-  private static Optional<Boolean> allowOther(String text) {
+  private static Optional<Boolean> choice(Config fuse, String key) {
+    String text = fuse.hasPath(key) ? fuse.getString(key) : "auto";
     return switch (text.toLowerCase(Locale.ROOT)) {
       case "auto" -> Optional.empty();
       case "true", "yes", "on" -> Optional.of(true);
       case "false", "no", "off" -> Optional.of(false);
       default ->
           throw new IllegalArgumentException(
-              "troupe.fuse: allow-other must be auto, true or false, not " + text);
+              "troupe.fuse: " + key + " must be auto, true or false, not " + text);
     };
   }
 

@@ -5,6 +5,7 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.volume.AttributeChange;
+import java.time.Duration;
 import java.util.Optional;
 
 /**
@@ -13,6 +14,9 @@ import java.util.Optional;
  * nothing away that others have done since.
  */
 public sealed interface Deferred {
+  /** For so long it may be handed over, and is carried out once. */
+  Duration KEPT = Duration.ofDays(30);
+
   /** When it was answered, by the clock of the MRC. */
   FileTime at();
 

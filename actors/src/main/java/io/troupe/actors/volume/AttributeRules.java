@@ -106,9 +106,8 @@ public final class AttributeRules {
   public static Attributes reported(
       Attributes a, long sizeBytes, Optional<FileTime> mtime, FileTime now) {
     Attributes grown = a.withSize(Math.max(a.sizeBytes(), sizeBytes), a.truncateEpoch());
-    // A size alone is reported only where it grows, with the time that its client knows. So
-    // whatever
-    // else comes is a write, though its time be that of another one, or left out.
+    // A size alone is reported only where it grows, with the time that its client knows. All
+    // else is a write, though its time be that of another one, or left out.
     if (sizeBytes > a.sizeBytes() && mtime.filter(t -> !t.equals(a.mtime())).isEmpty()) {
       return grown;
     }

@@ -6,12 +6,12 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongConsumer;
-import java.util.function.LongPredicate;
 
 /**
  * The changes that a holder has answered in one partition and the MRC may not have, in their order;
@@ -51,27 +51,25 @@ final class Backlog {
   /** Those that the MRC has not counted, with the number of the change that makes them. */
   private final Map<Long, Long> open = new HashMap<>();
 
-  private final List<Long> closed = new ArrayList<>();
+  /** Of these: it was asked to, and may have. */
+  private final Set<Long> sent = new HashSet<>();
+
+  private final Set<Long> closed = new HashSet<>();
   private Optional<Batch> underWay = Optional.empty();
   private long last;
 
-  /**
-   * With what is in the file.
-   *
-   * @param isOpen which files are, of those that it makes
-   */
-  Backlog(BacklogFile file, LongPredicate isOpen, long nanos) {
+  /** With what is in the file: all files that it makes may be open. */
+  Backlog(BacklogFile file, long nanos) {
     this.file = file;
     for (BacklogFile.Noted noted : file.all()) {
-      enter(noted, List.of(), isOpen, nanos);
+      enter(noted, List.of(), true, nanos);
     }
   }
 
-  private void enter(
-      BacklogFile.Noted noted, List<Long> subjects, LongPredicate isOpen, long nanos) {
+  private void enter(BacklogFile.Noted noted, List<Long> subjects, boolean opens, long nanos) {
     last = noted.number();
     waiting.add(new Waiting(noted, subjects, nanos));
-    if (noted.change() instanceof Deferred.Make made && isOpen.test(made.inode())) {
+    if (noted.change() instanceof Deferred.Make made && opens && made.xlocs().isPresent()) {
       open.put(made.inode(), last);
     }
   }
@@ -89,7 +87,7 @@ final class Backlog {
       return false;
     }
     Optional<BacklogFile.Noted> noted = file.add(last + 1, change, () -> before.accept(last + 1));
-    noted.ifPresent(n -> enter(n, subjects, inode -> opens, nanos));
+    noted.ifPresent(n -> enter(n, subjects, opens, nanos));
     return noted.isPresent();
   }
 
@@ -114,13 +112,10 @@ final class Backlog {
 
   /** The first open of a file ends; false where the MRC has to be told now. */
   boolean closes(long inode) {
-    if (open.remove(inode) == null) {
-      return false;
+    if (sent.contains(inode)) {
+      return closed.add(inode);
     }
-    if (underWay.filter(batch -> batch.opens().containsKey(inode)).isPresent()) {
-      closed.add(inode);
-    }
-    return true;
+    return open.remove(inode) != null;
   }
 
   /** What to send, unless something is on its way; {@link #answered} follows. */
@@ -133,6 +128,7 @@ final class Backlog {
         waiting.stream().limit(MAX_BATCH).map(w -> w.noted().change()).toList();
     Map<Long, Long> opens = new HashMap<>(open);
     opens.values().removeIf(number -> number >= first + changes.size());
+    sent.addAll(opens.keySet());
     underWay = Optional.of(new Batch(first, changes, opens));
     return underWay;
   }
@@ -150,13 +146,9 @@ final class Backlog {
       file.remove(taken.noted());
     }
     open.values().removeIf(number -> number <= end);
-    Over over =
-        new Over(
-            subjects,
-            closed.stream()
-                .filter(i -> batch.opens().getOrDefault(i, Long.MAX_VALUE) <= end)
-                .toList());
-    closed.clear();
+    sent.retainAll(open.keySet());
+    Over over = new Over(subjects, closed.stream().filter(inode -> !sent.contains(inode)).toList());
+    closed.retainAll(sent);
     underWay = Optional.empty();
     return over;
   }

@@ -19,11 +19,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -38,7 +38,8 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
     implements BacklogShelf, BacklogFile.Codec {
   private static final Logger LOG = LoggerFactory.getLogger(BacklogDirectory.class);
   private static final String PREFIX = "troupe-backlog-";
-  private static final Pattern NAME = Pattern.compile(PREFIX + "(.{36})-([0-9]{1,4})-.*");
+  private static final Pattern NAME =
+      Pattern.compile(PREFIX + "(.{36})-([0-9]{1,4})-.*-([0-9a-f]+)");
 
   /** It must not look at its own locks: whichever descriptor of a file it closes, they are gone. */
   private static final String PROCESS =
@@ -46,9 +47,6 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
           .formatted(
               ProcessHandle.current().pid(),
               ProcessHandle.current().info().startInstant().map(Instant::toEpochMilli).orElse(0L));
-
-  /** Nobody mounts that volume any more. */
-  private static final Duration FORGOTTEN = Duration.ofDays(30);
 
   private record Locked(Path path, FileChannel channel, int partition, BacklogFile file)
       implements Entry {
@@ -120,10 +118,10 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
   }
 
   @Override
-  public List<Entry> abandoned() {
+  public List<Entry> abandoned(OptionalLong dead) {
     List<Entry> found = new ArrayList<>();
     try (DirectoryStream<Path> all = Files.newDirectoryStream(directory, PREFIX + "*")) {
-      all.forEach(path -> take(path).ifPresent(found::add));
+      all.forEach(path -> take(path, dead).ifPresent(found::add));
     } catch (NoSuchFileException e) {
       return List.of();
     } catch (IOException | DirectoryIteratorException e) {
@@ -132,7 +130,7 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
     return found;
   }
 
-  private Optional<Entry> take(Path path) {
+  private Optional<Entry> take(Path path, OptionalLong dead) {
     Matcher name = NAME.matcher(String.valueOf(path.getFileName()));
     try {
       if (!name.matches() || name.group().contains(PROCESS) || !isOfThisUser(path)) {
@@ -143,8 +141,12 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
               path, StandardOpenOption.READ, StandardOpenOption.WRITE, LinkOption.NOFOLLOW_LINKS);
       Optional<Entry> taken = Optional.empty();
       try {
+        // A dead process may have a thread left, and with it its locks; and two may hand over at
+        // once.
+        boolean isDead =
+            dead.isPresent() && name.group(3).equals(Long.toHexString(dead.getAsLong()));
         // One that is short may be just about to be locked.
-        if (channel.size() == BacklogFile.BYTES && channel.tryLock() != null) {
+        if (channel.size() == BacklogFile.BYTES && (channel.tryLock() != null || isDead)) {
           Locked left =
               new Locked(
                   path,
@@ -173,17 +175,16 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
             .equals((int) new UnixSystem().getUid());
   }
 
-  private static Optional<Entry> sortOut(Locked left, boolean isOfThisVolume) throws IOException {
+  private static Optional<Entry> sortOut(Locked left, boolean isOfThisVolume) {
     BacklogFile file = left.file();
-    boolean isOld =
-        Files.getLastModifiedTime(left.path()).toInstant().isBefore(Instant.now().minus(FORGOTTEN));
+
     if (file.isOfLaterVersion()) {
       LOG.warn(
           "file={} event=backlog-of-later-version advice=\"mount the volume with that one\"",
           left.path());
     } else if (file.isEmpty()) {
       left.close(true);
-    } else if (!file.isOfThisBoot() || (isOld && !isOfThisVolume)) {
+    } else if (!file.isOfThisBoot() || file.isOlderThan(Instant.now().minus(Deferred.KEPT))) {
       LOG.warn(
           "file={} event=backlog-dropped effect=\"the last changes of a mount that has ended are lost\"",
           left.path());

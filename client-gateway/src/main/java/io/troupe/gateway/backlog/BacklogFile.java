@@ -6,6 +6,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -81,6 +82,10 @@ public final class BacklogFile {
 
   long holder() {
     return word(HOLDER);
+  }
+
+  boolean isOlderThan(Instant moment) {
+    return all().stream().allMatch(noted -> noted.change().at().toInstant().isBefore(moment));
   }
 
   boolean isEmpty() {

@@ -2,6 +2,7 @@ package io.troupe.gateway.backlog;
 
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Where the backlogs of one volume lie. */
 public interface BacklogShelf {
@@ -18,6 +19,10 @@ public interface BacklogShelf {
   /** Empty where there is no room. */
   Optional<Entry> begin(int partition, long holder);
 
-  /** Those with changes whose process is no more. */
-  List<Entry> abandoned();
+  /**
+   * Those with changes whose process is no more.
+   *
+   * @param dead a holder of which that is known
+   */
+  List<Entry> abandoned(OptionalLong dead);
 }

@@ -17,17 +17,18 @@ import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.ports.MrcClock;
 import io.troupe.gateway.succession.Memo;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -39,6 +40,9 @@ import org.slf4j.LoggerFactory;
 public final class Backlogs {
   private static final Logger LOG = LoggerFactory.getLogger(Backlogs.class);
   private static final Result<Done> OK = Result.ok(Done.DONE);
+
+  /** Longer than it is tried to take a mount over. */
+  private static final Duration KEPT_OPEN = Duration.ofMinutes(2);
 
   /** A claim, numbers, and the change. */
   private static final int TRIES = 3;
@@ -80,6 +84,7 @@ public final class Backlogs {
 
   private final Around around;
   private final Map<Integer, Optional<Lane>> lanes = new ConcurrentHashMap<>();
+  private final AtomicBoolean hasConflict = new AtomicBoolean();
   private volatile Optional<Deferring> deferring = Optional.empty();
 
   public Backlogs(Around around) {
@@ -123,11 +128,7 @@ public final class Backlogs {
   private Optional<Lane> lane(BacklogShelf shelf, PartitionId partition) {
     return shelf
         .begin(partition.number(), around.holder().id())
-        .map(
-            entry ->
-                new Lane(
-                    new Courier(around, entry, inode -> false),
-                    new ReservedNumbers(around, partition)));
+        .map(entry -> new Lane(courier(entry), new ReservedNumbers(around, partition)));
   }
 
   private CompletionStage<Optional<Foreseen>> attempt(Wish wish, int tries) {
@@ -220,46 +221,42 @@ public final class Backlogs {
   /** What a sync comes to: once it tells that something was not carried out as it was answered. */
   public Result<Done> synced(Result<Done> result) {
     deferring.ifPresent(d -> d.pace().synced());
-    return result instanceof Result.Ok<Done> && couriers().filter(Courier::takeConflict).count() > 0
+    return result instanceof Result.Ok<Done> && hasConflict.getAndSet(false)
         ? Result.failed(
             Errno.EIO, "others have changed the same while this mount was cut off; see its log")
         : result;
   }
 
+  private Courier courier(BacklogShelf.Entry entry) {
+    return new Courier(around, entry, () -> hasConflict.set(true));
+  }
+
   /**
-   * Hands over what processes have left that are no more.
+   * Hands over what processes have left that are no more. The files that they have made count as
+   * open for a while: whoever takes such a mount over may find one of them open, and without a
+   * name.
    *
-   * @param isOpen which files are, of those that they have made
-   * @return those of them that are counted as open once by now
+   * @param dead see {@link BacklogShelf#abandoned}
+   * @return EIO where something is left
    */
-  public CompletionStage<List<Long>> recover(BacklogShelf shelf, LongPredicate isOpen) {
-    CompletionStage<List<Long>> all = CompletableFuture.completedFuture(List.of());
-    for (BacklogShelf.Entry left : shelf.abandoned()) {
-      all =
-          all.thenCompose(
-              some ->
-                  recover(left, isOpen)
-                      .thenApply(more -> Stream.concat(some.stream(), more).toList()));
+  public CompletionStage<Result<Done>> recover(BacklogShelf shelf, OptionalLong dead) {
+    CompletionStage<Result<Done>> all = CompletableFuture.completedFuture(OK);
+    for (BacklogShelf.Entry left : shelf.abandoned(dead)) {
+      all = all.thenCombine(recover(left), (a, b) -> a instanceof Result.Ok<Done> ? b : a);
     }
     return all;
   }
 
-  private CompletionStage<Stream<Long>> recover(BacklogShelf.Entry left, LongPredicate isOpen) {
-    Courier courier = new Courier(around, left, isOpen);
+  private CompletionStage<Result<Done>> recover(BacklogShelf.Entry left) {
+    Courier courier = courier(left);
     Set<Long> open = courier.uncounted();
     return courier
         .handOver()
         .thenApply(
             result -> {
-              if (result instanceof Result.Failed<Done> f) {
-                LOG.error(
-                    "volume={} event=backlog-left detail=\"{}\" effect=\"the next mount tries again\"",
-                    around.volume(),
-                    f.detail());
-              }
-              Set<Long> uncounted = courier.uncounted();
               courier.end();
-              return open.stream().filter(inode -> !uncounted.contains(inode));
+              around.timer().after(KEPT_OPEN, () -> open.forEach(around.opens().get()::close));
+              return result;
             });
   }
 

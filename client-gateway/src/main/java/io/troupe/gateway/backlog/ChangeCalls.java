@@ -90,6 +90,7 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
   }
 
   private CompletionStage<Result<Attributes>> named(
+      Mrc by,
       long parent,
       Backlogs.Foresight foresight,
       Function<ActorRef<Result<Attributes>>, VolumeCommand.Repeatable> command) {
@@ -101,7 +102,7 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
         foresight,
         Foreseen::attributes,
         inode -> mrc.ask(partition(inode), r -> new VolumeCommand.GetAttributes(inode, r)),
-        () -> mrc.once(partition(parent), memo, command));
+        () -> by.once(partition(parent), memo, command));
   }
 
   private CompletionStage<Result<Done>> done(
@@ -119,7 +120,7 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
         inode -> now(Done.DONE),
         () -> {
           beforeMrc.run();
-          return mrc.once(partition(parent), memo, command);
+          return mrc.across().once(partition(parent), memo, command);
         });
   }
 
@@ -158,6 +159,7 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
                         && t != FileType.SYMLINK)
             .findAny();
     return named(
+        mrc,
         parent,
         (f, places) ->
             type.flatMap(
@@ -168,6 +170,7 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
   public CompletionStage<Result<Attributes>> makeDirectory(
       long parent, Name name, int mode, Caller caller) {
     return named(
+        mrc,
         parent,
         (f, places) ->
             f.make(
@@ -184,6 +187,7 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
   public CompletionStage<Result<Attributes>> makeSymlink(
       long parent, Name name, byte[] target, Caller caller) {
     return named(
+        mrc,
         parent,
         (f, places) ->
             target.length == 0 || target.length > AttributeRules.MAX_TARGET_BYTES
@@ -201,6 +205,7 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
 
   public CompletionStage<Result<Attributes>> link(long inode, long parent, Name name) {
     return named(
+        mrc.across(),
         parent,
         (f, places) -> f.link(inode, parent, name),
         r -> new VolumeCommand.Link(inode, parent, name, r));

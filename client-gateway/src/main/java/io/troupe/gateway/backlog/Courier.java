@@ -17,9 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.function.LongPredicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -44,28 +42,26 @@ final class Courier {
   private boolean hasEnded;
   private long unwelcomeUntil;
   private volatile boolean isBehind;
-  private final AtomicBoolean hasMisled = new AtomicBoolean();
+  private final Runnable conflict;
 
   /**
-   * @param isOpen which files are, of those that it makes
+   * With what is in the file.
+   *
+   * @param conflict is run where a change was not carried out as it was answered
    */
-  Courier(Backlogs.Around around, BacklogShelf.Entry entry, LongPredicate isOpen) {
+  Courier(Backlogs.Around around, BacklogShelf.Entry entry, Runnable conflict) {
+    this.conflict = conflict;
     this.around = around;
     this.partition = new PartitionId(around.volume(), entry.partition());
     this.entry = entry;
     this.unwelcomeUntil = around.timer().nanos();
-    this.backlog = new Backlog(entry.file(), isOpen, unwelcomeUntil);
+    this.backlog = new Backlog(entry.file(), unwelcomeUntil);
     this.isBehind = backlog.size() > 0;
   }
 
   /** Whether the MRC may lack something. */
   boolean isBehind() {
     return isBehind;
-  }
-
-  /** Whether a change was not carried out as it was answered, since this was last asked. */
-  boolean takeConflict() {
-    return hasMisled.getAndSet(false);
   }
 
   synchronized boolean isWelcome() {
@@ -208,13 +204,13 @@ final class Courier {
 
   private long taken(Taken taken) {
     if (!taken.isWelcome()) {
-      pause();
+      around.holder().dropClaims(partition.number());
     }
     if (!taken.conflicts().isEmpty()) {
       taken
           .conflicts()
           .forEach(what -> LOG.error("partition={} event=conflict detail=\"{}\"", partition, what));
-      hasMisled.set(true);
+      conflict.run();
       around.holder().misled(partition.number());
     }
     return taken.upTo();

@@ -66,6 +66,12 @@ final class Held {
     return Optional.ofNullable(inodes.get(inode));
   }
 
+  Stream<Inode> inodesOf(int partition) {
+    return inodes.entrySet().stream()
+        .filter(e -> PartitionId.numberOf(e.getKey()) == partition)
+        .map(Map.Entry::getValue);
+  }
+
   Inode enter(long inode) {
     return inodes.computeIfAbsent(inode, i -> new Inode());
   }

@@ -159,6 +159,10 @@ final class HeldCache {
     }
   }
 
+  void dropClaims(int partition) {
+    held.inodesOf(partition).forEach(inode -> inode.isClaimed = false);
+  }
+
   /** It is answered now; {@link #handedOver} follows. */
   void deferred(Foreseen change) {
     long stamp = stamps.next();

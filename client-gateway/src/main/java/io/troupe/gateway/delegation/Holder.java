@@ -244,6 +244,13 @@ public final class Holder implements Delegations {
     terms.ifPresent(t -> t.forget(partition));
   }
 
+  /** Nothing is deferred in the partition before it is claimed anew. */
+  public void dropClaims(int partition) {
+    synchronized (cache) {
+      cache.dropClaims(partition);
+    }
+  }
+
   /** Grows with each {@link #handedOver}. */
   public long handOvers() {
     return handOvers.get();

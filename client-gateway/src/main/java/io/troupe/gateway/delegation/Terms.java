@@ -122,6 +122,7 @@ final class Terms {
     long number;
     List<Long> heard;
     List<Long> done;
+    boolean isRecalled;
     long nanos = now();
     long millis = around.clock().millis();
     synchronized (cache) {
@@ -133,8 +134,9 @@ final class Terms {
       number = ++questions;
       heard = List.copyOf(term.heard);
       done = List.copyOf(term.done);
+      isRecalled = !term.taken.isEmpty();
     }
-    boolean handsOver = around.writes().behind().contains(partition);
+    boolean handsOver = isRecalled && around.writes().behind().contains(partition);
     CompletionStage<Result<Term>> asked =
         around
             .cluster()
@@ -241,9 +243,35 @@ final class Terms {
   }
 
   private CompletionStage<?> handOver(int partition, boolean isAskedFor) {
-    return isAskedFor && rules.contains(Rule.HAND_OVER)
-        ? around.writes().handOver(partition)
-        : CompletableFuture.completedFuture(Done.DONE);
+    CompletableFuture<Done> over = new CompletableFuture<>();
+    if (isAskedFor && rules.contains(Rule.HAND_OVER)) {
+      handOver(partition, over);
+    } else {
+      over.complete(Done.DONE);
+    }
+    return over;
+  }
+
+  /** Until it works: an MRC that waits in vain gives this holder up. */
+  private void handOver(int partition, CompletableFuture<Done> over) {
+    var unused =
+        around
+            .writes()
+            .handOver(partition)
+            .thenAccept(
+                result -> {
+                  if (result instanceof Result.Ok<Done>) {
+                    over.complete(Done.DONE);
+                  } else if (!hasEnded()) {
+                    around.timer().after(RENEW, () -> handOver(partition, over));
+                  }
+                });
+  }
+
+  private boolean hasEnded() {
+    synchronized (cache) {
+      return ended;
+    }
   }
 
   /** The term goes on without all that was held. */

@@ -13,6 +13,7 @@ import io.troupe.gateway.content.OpenInode;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.opens.Handles;
 import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.ports.Mrc;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,7 +28,7 @@ import java.util.concurrent.CompletionStage;
  */
 record RangeCopies(
     ClusterPort cluster,
-    boolean isRelaxed,
+    Mrc mrc,
     Handles files,
     AttributeCalls attributes,
     Flush flush,
@@ -50,7 +51,7 @@ record RangeCopies(
       return CompletableFuture.completedFuture(Handles.none(from == null ? fromHandle : toHandle));
     }
     if (Math.min(length, from.content().sizeBytes() - fromOffset) < LEAST_BYTES
-        || isRelaxed // it would not know that it has changed something
+        || mrc.isRelaxed() // it would not know that it has changed something
         || cluster.view().protocol() < Protocol.DELEGATIONS) {
       return CompletableFuture.completedFuture(byCaller());
     }
@@ -59,7 +60,10 @@ record RangeCopies(
         .thenCompose(
             flushed ->
                 flushed instanceof Result.Ok<Done>
-                    ? ask(from, fromOffset, to, toOffset, length)
+                    ? mrc.across()
+                        .behindDeferred(
+                            to.file().partition(),
+                            () -> ask(from, fromOffset, to, toOffset, length))
                     : CompletableFuture.completedFuture(byCaller()))
         .thenCompose(copied -> attributes.get(to.file().inode()).thenApply(seen -> copied));
   }

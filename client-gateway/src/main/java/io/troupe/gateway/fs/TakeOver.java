@@ -3,6 +3,7 @@ package io.troupe.gateway.fs;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.PartitionId;
@@ -25,12 +26,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** See {@link Succession}. What an MRC does not hear of here ends by its own time. */
@@ -60,14 +60,20 @@ record TakeOver(
 
   @Override
   public void begin() {
-    var unused = recover(Set.of());
+    recover(OptionalLong.empty());
   }
 
-  /** Returns those of the open files that the MRC has only now, and counts as open once. */
-  private List<Long> recover(Set<Long> open) {
-    return shelf
-        .map(s -> backlogs.recover(s, open::contains).toCompletableFuture().join())
-        .orElse(List.of());
+  /** Without it this mount would show the past. */
+  private void recover(OptionalLong dead) {
+    if (shelf.isPresent()
+        && backlogs.recover(shelf.get(), dead).toCompletableFuture().join()
+            instanceof Result.Failed<Done> f) {
+      throw new FsException(
+          Errno.EIO,
+          "the last changes of an earlier mount cannot be handed over: "
+              + f.detail()
+              + "; they are kept, mount again when the MRCs answer");
+    }
   }
 
   @Override
@@ -78,13 +84,11 @@ record TakeOver(
   @Override
   public List<Long> takeOver(Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held)
       throws InterruptedException {
-    List<Long> counted =
-        recover(handles.stream().map(Inherited::inode).collect(Collectors.toSet()));
+    recover(OptionalLong.of(dead.holder()));
     inSteps(handles, this::report);
     tellAll(r -> new VolumeCommand.EndTerm(dead.holder(), Long.MAX_VALUE, r));
     files.beginBehind(handles.stream().mapToLong(Inherited::handle).max().orElse(0));
     inSteps(handles, this::open);
-    counted.forEach(opener::close);
     held.forEach(locks::inherit);
     long end = System.nanoTime() + TELL_LIMIT.toNanos();
     while (!locks.hasTold() && System.nanoTime() - end < 0) {

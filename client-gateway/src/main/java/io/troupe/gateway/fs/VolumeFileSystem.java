@@ -199,8 +199,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             changes.backlogs());
     this.attributes = new AttributeCalls(reads, changes, files, content, flush);
     this.copies =
-        new RangeCopies(
-            cluster, mrc.isRelaxed(), files, attributes, flush, retry.timer(), this.clock);
+        new RangeCopies(cluster, mrc, files, attributes, flush, retry.timer(), this.clock);
     this.shared = new SharedContent(holder, files, attributes, flush);
     this.calls =
         new ContentCalls(files, content, flush, space, memory, attributes::clearPrivileges);
@@ -312,7 +311,6 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     backlogs.end();
   }
 
-  /** The inode is that of a directory whose entries change, or what changes itself. */
   private <T> CompletionStage<Result<T>> once(
       long inode, Function<ActorRef<Result<T>>, VolumeCommand.Repeatable> command) {
     return mrc.once(PartitionId.ofInode(volume, inode), Memo.ofCall(), command);
@@ -425,7 +423,11 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> removeDirectory(long parent, Name name) {
-    return once(parent, r -> new VolumeCommand.RemoveDirectory(parent, name, r));
+    return mrc.across()
+        .once(
+            PartitionId.ofInode(volume, parent),
+            Memo.ofCall(),
+            r -> new VolumeCommand.RemoveDirectory(parent, name, r));
   }
 
   @Override

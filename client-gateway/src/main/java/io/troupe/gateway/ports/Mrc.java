@@ -53,7 +53,7 @@ public final class Mrc {
   private final ServingVolumes serving;
   private final Optional<RelaxedReads> relaxed;
   private final Supplier<Optional<Holder>> holder;
-  private final OptionalLong subject;
+  private final Dependence dependence;
 
   private Mrc(
       ClusterPort cluster,
@@ -63,8 +63,8 @@ public final class Mrc {
       ServingVolumes serving,
       Optional<RelaxedReads> relaxed,
       Supplier<Optional<Holder>> holder,
-      OptionalLong subject) {
-    this.subject = subject;
+      Dependence dependence) {
+    this.dependence = dependence;
     this.cluster = cluster;
     this.retry = retry;
     this.durability = durability;
@@ -89,7 +89,7 @@ public final class Mrc {
         new ServingVolumes(cluster, retry.timer()),
         Optional.empty(),
         Optional::empty,
-        OptionalLong.empty());
+        new Dependence.OnPartition());
   }
 
   /**
@@ -109,7 +109,7 @@ public final class Mrc {
             new RelaxedReads(
                 cluster, retry, staleness, ThreadLocalRandom.current().nextInt(1 << 16))),
         Optional::empty,
-        OptionalLong.empty());
+        new Dependence.OnPartition());
   }
 
   /** The same client with that volume, whose durability is what the directory says. */
@@ -121,7 +121,7 @@ public final class Mrc {
                 .volume(volume)
                 .flatMap(v -> v.policy().durability())
                 .orElseGet(durability);
-    return new Mrc(cluster, retry, ofVolume, changes, serving, relaxed, holder, subject);
+    return new Mrc(cluster, retry, ofVolume, changes, serving, relaxed, holder, dependence);
   }
 
   /** The same, whose questions and answers a holder hears of while it takes delegations. */
@@ -135,45 +135,37 @@ public final class Mrc {
         serving,
         relaxed,
         () -> who.areTaken() ? taking : Optional.empty(),
-        subject);
+        dependence);
   }
 
-  /**
-   * The same for what depends on one inode, or one name, alone. All else waits until the partition
-   * has what its holder has deferred, a change until all have; this only where that concerns it.
-   *
-   * @param one see {@link io.troupe.actors.delegation.Subjects}
-   */
-  public Mrc about(long one) {
-    return new Mrc(
-        cluster, retry, durability, changes, serving, relaxed, holder, OptionalLong.of(one));
+  private Mrc with(Dependence other) {
+    return new Mrc(cluster, retry, durability, changes, serving, relaxed, holder, other);
   }
 
-  /**
-   * Asks when the partition has what is deferred, as far as that matters; EIO where it does not get
-   * it.
-   */
+  /** The same for what depends on one {@linkplain io.troupe.actors.delegation.Subjects subject}. */
+  public Mrc about(long subject) {
+    return with(new Dependence.OnSubject(subject));
+  }
+
+  /** The same for what may concern other partitions than the one that is asked. */
+  public Mrc across() {
+    return with(new Dependence.OnVolume());
+  }
+
+  /** Asks when MRCs have what is deferred, as far as that matters; EIO where they do not get it. */
   public <T> CompletionStage<Result<T>> behindDeferred(
       PartitionId partition, Supplier<CompletionStage<Result<T>>> ask) {
-    return behindDeferred(partition, false, ask);
-  }
-
-  /**
-   * @param isChange what it asks for is to come behind all changes before it
-   */
-  private <T> CompletionStage<Result<T>> behindDeferred(
-      PartitionId partition, boolean isChange, Supplier<CompletionStage<Result<T>>> ask) {
     Optional<Holder> by = holder.get();
-    if (by.isEmpty() || (subject.isPresent() && !by.get().isDeferred(subject.getAsLong()))) {
-      return ask.get();
-    }
-    return by.get()
-        .handOver(isChange && subject.isEmpty() ? by.get().behind() : List.of(partition.number()))
-        .thenCompose(
-            over ->
-                over instanceof Result.Failed<Done> f
-                    ? CompletableFuture.completedFuture(f.as())
-                    : ask.get());
+    List<Integer> first = by.isPresent() ? dependence.partitions(by.get(), partition) : List.of();
+    return first.isEmpty()
+        ? ask.get()
+        : by.orElseThrow()
+            .handOver(first)
+            .thenCompose(
+                over ->
+                    over instanceof Result.Failed<Done> f
+                        ? CompletableFuture.completedFuture(f.as())
+                        : ask.get());
   }
 
   /** Which begin of a Volume serves. Asks once, as who wants to know it will again. */
@@ -203,9 +195,7 @@ public final class Mrc {
     if (by.isEmpty() || !by.get().behind().contains(partition.number())) {
       return read(partition, command);
     }
-    Mrc behindAll =
-        new Mrc(
-            cluster, retry, durability, changes, serving, relaxed, holder, OptionalLong.empty());
+    Mrc behindAll = with(new Dependence.OnPartition());
     return read(partition, command)
         .thenCompose(
             answer ->
@@ -377,7 +367,7 @@ public final class Mrc {
       Memo memo,
       Optional<HeldChange> held,
       Function<Attempt, CompletionStage<Result<T>>> ask) {
-    return behindDeferred(partition, true, () -> named(partition, memo, held, ask))
+    return behindDeferred(partition, () -> named(partition, memo, held, ask))
         .whenComplete((result, failure) -> held.ifPresent(h -> h.ended(result)));
   }
 

@@ -28,6 +28,8 @@ public interface Succession {
   /**
    * Hands over what mounts have deferred whose processes are no more. For a new mount, before
    * anything else, by a thread that may wait.
+   *
+   * @throws io.troupe.actors.errors.FsException where no MRC takes it
    */
   void begin();
 

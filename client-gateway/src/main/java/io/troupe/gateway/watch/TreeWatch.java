@@ -37,7 +37,7 @@ public final class TreeWatch {
 
   private final Source source;
   private final long root;
-  private NoticeQueue backlog;
+  private NoticeQueue notices;
   private WatchedTree tree;
   private boolean isGone;
 
@@ -49,21 +49,21 @@ public final class TreeWatch {
   public TreeWatch(Source source, long root, Optional<String> cursor) {
     this.source = source;
     this.root = root;
-    this.backlog = new NoticeQueue(source, root, cursor);
+    this.notices = new NoticeQueue(source, root, cursor);
     this.tree = new WatchedTree(root);
     begin();
   }
 
   private void begin() {
-    backlog.fetch(false);
-    if (!backlog.hasGap()) {
+    notices.fetch(false);
+    if (!notices.hasGap()) {
       load(root);
     }
   }
 
   /** Behind all that was told. */
   public String cursor() {
-    return backlog.cursor();
+    return notices.cursor();
   }
 
   /** The next changes, in order; none where nothing has happened for a moment. */
@@ -71,15 +71,15 @@ public final class TreeWatch {
     if (isGone) {
       throw new FsException(Errno.ENOENT, "the directory that was watched is removed");
     }
-    backlog.fetch(Arrays.stream(backlog.sizes()).sum() == 0);
-    int[] ripe = backlog.sizes();
+    notices.fetch(Arrays.stream(notices.sizes()).sum() == 0);
+    int[] ripe = notices.sizes();
     if (ripe.length > 1 && Arrays.stream(ripe).sum() == 0) {
       Thread.sleep(PAUSE);
     } else if (ripe.length > 1) {
-      backlog.fetch(false); // what these came behind may be another partition's
+      notices.fetch(false); // what these came behind may be another partition's
     }
     List<FileChange> changes = new ArrayList<>();
-    while (!backlog.hasGap() && Arrays.stream(ripe).anyMatch(n -> n > 0)) {
+    while (!notices.hasGap() && Arrays.stream(ripe).anyMatch(n -> n > 0)) {
       int partition = nextPartition();
       ripe[partition] -= tell(partition, changes);
     }
@@ -87,10 +87,11 @@ public final class TreeWatch {
       changes.add(
           new FileChange(
               FileChange.Kind.DELETED, "", Optional.empty(), root, Instant.now(), cursor()));
-    } else if (backlog.hasGap() && changes.isEmpty()) {
-      backlog = new NoticeQueue(source, root, Optional.empty());
+    } else if (notices.hasGap() && changes.isEmpty()) {
+      notices = new NoticeQueue(source, root, Optional.empty());
       tree = new WatchedTree(root);
       begin();
+      isGone = isRootGone();
       changes.add(
           new FileChange(
               FileChange.Kind.LOST, "", Optional.empty(), root, Instant.now(), cursor()));
@@ -104,8 +105,8 @@ public final class TreeWatch {
    */
   private int nextPartition() {
     List<Integer> waiting =
-        IntStream.range(0, backlog.sizes().length)
-            .filter(p -> backlog.first(p).isPresent())
+        IntStream.range(0, notices.sizes().length)
+            .filter(p -> notices.first(p).isPresent())
             .boxed()
             .sorted(Comparator.comparing(p -> first(p).time()))
             .toList();
@@ -123,8 +124,14 @@ public final class TreeWatch {
         .orElse(waiting.getFirst());
   }
 
+  private boolean isRootGone() {
+    return source.list(root, 0).toCompletableFuture().join()
+            instanceof Result.Failed<DirectoryPage> f
+        && f.errno() == Errno.ENOENT;
+  }
+
   private Notice first(int partition) {
-    return backlog.first(partition).orElseThrow();
+    return notices.first(partition).orElseThrow();
   }
 
   private boolean isKnown(Notice notice) {
@@ -138,11 +145,11 @@ public final class TreeWatch {
   /** Returns how many notices that has taken. */
   private int tell(int partition, List<FileChange> changes) {
     String before = cursor();
-    Notice notice = backlog.take(partition);
+    Notice notice = notices.take(partition);
     switch (notice) {
       case Notice.Entry e -> {
         Optional<Notice.Entry> left =
-            backlog
+            notices
                 .first(partition)
                 .filter(
                     n ->
@@ -150,14 +157,9 @@ public final class TreeWatch {
                             && l.to() == 0
                             && l.from() == e.to()
                             && l.time().equals(e.time()))
-                .map(n -> (Notice.Entry) backlog.take(partition));
+                .map(n -> (Notice.Entry) notices.take(partition));
         entry(e, left).ifPresent(changes::add);
-        if (e.from() == root
-            && source.list(root, 0).toCompletableFuture().join()
-                instanceof Result.Failed<DirectoryPage> f
-            && f.errno() == Errno.ENOENT) {
-          isGone = true;
-        }
+        isGone |= e.from() == root && isRootGone();
         return left.isPresent() ? 2 : 1;
       }
       case Notice.Content c ->
@@ -229,11 +231,11 @@ public final class TreeWatch {
         found += listed.getOrDefault(inode, Map.of()).size();
         WatchedTree.bound(found);
       }
-      backlog.fetch(false);
+      notices.fetch(false);
       Set<Long> below = new LinkedHashSet<>();
       listed.forEach(
           (directory, names) -> {
-            names.putAll(backlog.before(directory));
+            names.putAll(notices.before(directory));
             tree.addDirectory(directory);
             names.forEach((name, inode) -> tree.set(directory, name, inode));
             below.addAll(names.values());

@@ -1,5 +1,6 @@
 package io.troupe.fuse.estate;
 
+import io.troupe.fuse.protocol.Roots;
 import io.troupe.gateway.succession.Succession;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -12,7 +13,7 @@ import java.util.Optional;
  * version: another layout gets another format.
  *
  * <pre>
- *   header   | minor (8) | flags (8) | device (8) | holder (8) | session (2 + 78) | directory (2 + 4096) |
+ *   header   | minor (8) | flags (8) | device (8) | roots (8) | holder (8) | session (2 + 78) | directory (2 + 4096) |
  *   slots    see {@link NotedHandles}, {@link NotedLocks}, {@link NotedRequests}
  * </pre>
  */
@@ -21,7 +22,8 @@ public final class Estate {
   private static final int MINOR = Slots.HEADER;
   private static final int FLAGS = MINOR + 8;
   private static final int DEVICE = FLAGS + 8;
-  private static final int HOLDER = DEVICE + 8;
+  private static final int ROOTS = DEVICE + 8;
+  private static final int HOLDER = ROOTS + 8;
   private static final int SESSION = HOLDER + 8;
   private static final int DIRECTORY = SESSION + 80;
 
@@ -30,7 +32,7 @@ public final class Estate {
    *
    * @param device the minor number of the mount's
    */
-  public record Mount(Path directory, int device, int minor, long flags) {}
+  public record Mount(Path directory, int device, int minor, long flags, Roots roots) {}
 
   private final MemorySegment memory;
   private final NotedHandles handles;
@@ -52,6 +54,7 @@ public final class Estate {
     memory.set(ValueLayout.JAVA_LONG, MINOR, mount.minor());
     memory.set(ValueLayout.JAVA_LONG, FLAGS, mount.flags());
     memory.set(ValueLayout.JAVA_LONG, DEVICE, mount.device());
+    memory.set(ValueLayout.JAVA_LONG, ROOTS, mount.roots() == Roots.TWO ? 2 : 1);
     estate.text(DIRECTORY, mount.directory().toString());
     memory.set(ValueLayout.JAVA_LONG, 0, FORMAT);
     return estate;
@@ -83,7 +86,12 @@ public final class Estate {
   }
 
   public Mount mount() {
-    return new Mount(Path.of(text(DIRECTORY)), (int) word(DEVICE), (int) word(MINOR), word(FLAGS));
+    return new Mount(
+        Path.of(text(DIRECTORY)),
+        (int) word(DEVICE),
+        (int) word(MINOR),
+        word(FLAGS),
+        word(ROOTS) == 2 ? Roots.TWO : Roots.ONE);
   }
 
   /** How MRCs know the process that has noted all this. */

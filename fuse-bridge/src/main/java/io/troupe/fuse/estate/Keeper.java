@@ -35,6 +35,7 @@ public final class Keeper implements AutoCloseable {
       } >/dev/null 2>&1
       [ $# -gt 0 ] || exec >/dev/null 2>&1
       read -r never
+      [ $# -eq 0 ] || case $TROUPE_INHERITED in *,*) ;; *) sleep 1; cut ;; esac
       [ $# -eq 0 ] || for try in 1 2 3 4 5 6; do
         (trap - INT TERM HUP QUIT; export TROUPE_KEEPER=$$; exec "$@")
         case $? in 0 | 130 | 143) break ;; 137) ;; *) sleep 1 ;; esac

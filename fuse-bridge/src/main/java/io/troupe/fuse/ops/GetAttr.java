@@ -24,10 +24,23 @@ final class GetAttr implements Operation {
   @Override
   public void handle(Request r) {
     long inode = r.nodeId();
-    if (!session.pageDrops().isDropping(inode)) {
-      r.answer(find(inode), attributes);
-      return;
+    if (session.pageDrops().isDropping(inode)) {
+      behindDrop(r);
+    } else {
+      r.answer(find(inode), this::answer);
     }
+  }
+
+  private void answer(Request r, Attributes found) {
+    if (session.pageDrops().isDropping(found.inode())) {
+      behindDrop(r);
+    } else {
+      attributes.send(r, found);
+    }
+  }
+
+  private void behindDrop(Request r) {
+    long inode = r.nodeId();
     // A read may follow, which is to find no old pages. To drop them may take requests.
     Later later = r.later();
     r.noReply();

@@ -8,6 +8,7 @@ import io.troupe.fuse.estate.Estate;
 import io.troupe.fuse.estate.NotedHandles;
 import io.troupe.fuse.protocol.InitIn;
 import io.troupe.fuse.protocol.Opcode;
+import io.troupe.fuse.protocol.Roots;
 import io.troupe.fuse.transport.Channel;
 import io.troupe.fuse.transport.Handler;
 import io.troupe.fuse.transport.Request;
@@ -100,6 +101,8 @@ public final class Operations implements Handler {
     Operation operation = opcode > 0 && opcode < table.length ? table[opcode] : null;
     if (operation == null) {
       r.fail(Errno.ENOSYS);
+    } else if (r.isOfFirstRoot() && session.notifier().roots() == Roots.TWO) {
+      new FirstRoot().handle(r);
     } else {
       r.onStale(staleTold);
       session
@@ -109,6 +112,11 @@ public final class Operations implements Handler {
       killed.watch(r);
       session.bequest().handle(r, operation);
     }
+  }
+
+  /** Before the first request. */
+  public void number(Roots roots) {
+    session.notifier().number(roots);
   }
 
   /** From now on the kernel is told what others change, by that channel. */
@@ -129,6 +137,7 @@ public final class Operations implements Handler {
 
   /** The same, going on with what another process has left there; before all else. */
   public void takeOver(Estate estate) throws InterruptedException {
+    number(estate.mount().roots());
     init.wasDone(estate.mount().minor(), estate.mount().flags());
     for (NotedHandles.Handle h : session.bequest().takeOver(estate)) {
       session.openFiles().opened(h.file().handle(), h.file().inode(), h.readWrite());
@@ -140,7 +149,12 @@ public final class Operations implements Handler {
    * Has the kernel send again what that process has read and not answered; false where it does not.
    */
   public boolean resend() {
-    // With that the terms begin, and the kernel drops the pages that the dead one has given it.
+    session
+        .kernel()
+        .pages()
+        .inodes(any -> true)
+        .forEach(inode -> session.pageDrops().drop(inode, 0));
+    // With that the terms begin.
     session.kernel().pages().inodes(any -> true).stream()
         .collect(Collectors.toMap(PartitionId::numberOf, inode -> inode, (one, other) -> one))
         .values()

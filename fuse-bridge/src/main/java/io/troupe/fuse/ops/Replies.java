@@ -49,6 +49,7 @@ final class Replies {
         taken.orElse(a.sizeBytes()),
         session.kernel().names().give(r.nodeId(), name, a.inode()),
         taken.isPresent() ? validity(session, r, found, true) : Validity.NONE);
+    EntryOut.renumber(r.memory(), at, session.notifier().roots());
   }
 
   /** Some replies the kernel takes in though it was told meanwhile that they are old. */

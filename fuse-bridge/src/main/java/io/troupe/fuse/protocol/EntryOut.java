@@ -36,6 +36,11 @@ public final class EntryOut {
     Attr.write(s, at + ATTR, a, allocatedBytes);
   }
 
+  /** Gives one that was written the number which the kernel has for its inode. */
+  public static void renumber(MemorySegment s, long at, Roots roots) {
+    Fields.u64(s, at, roots.nodeOf(nodeId(s, at)));
+  }
+
   /** Says that there is no such name, in a way that the kernel remembers for that long. */
   public static void writeAbsent(MemorySegment s, long at, Validity entry) {
     s.asSlice(at, BYTES).fill((byte) 0);

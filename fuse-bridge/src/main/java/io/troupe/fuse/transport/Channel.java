@@ -27,6 +27,11 @@ public interface Channel extends AutoCloseable {
    */
   int send(long address, int length, CallState state);
 
+  /** The same where it may be closed meanwhile, and its descriptor be that of something else. */
+  default int sendLate(long address, int length, CallState state) {
+    return send(address, length, state);
+  }
+
   /**
    * Ends it while replies may still come, which then go nowhere. With its last channel the kernel
    * ends the connection of a mount, and whoever waits for an answer gets ENOTCONN.

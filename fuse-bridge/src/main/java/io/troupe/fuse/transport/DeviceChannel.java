@@ -22,6 +22,7 @@ public final class DeviceChannel implements Channel {
   private static final int ECONNABORTED = 103;
 
   private final int fd;
+  private boolean isClosed;
 
   private DeviceChannel(int fd) {
     this.fd = fd;
@@ -100,6 +101,11 @@ public final class DeviceChannel implements Channel {
   }
 
   @Override
+  public synchronized int sendLate(long address, int length, CallState state) {
+    return isClosed ? -ENODEV : send(address, length, state);
+  }
+
+  @Override
   public void silence() {
     int r = Descriptors.replaceByNull(fd);
     if (r < 0) {
@@ -108,7 +114,8 @@ public final class DeviceChannel implements Channel {
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
+    isClosed = true;
     Descriptors.close(fd);
   }
 }

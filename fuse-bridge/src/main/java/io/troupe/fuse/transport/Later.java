@@ -35,7 +35,7 @@ public record Later(Channel channel, long unique) {
       ReplyHeader.write(m, 0, bytes, error, unique);
       body.accept(m, ReplyHeader.BYTES);
       CallState state = CallState.in(arena.allocate(CallState.BYTES, Long.BYTES));
-      return channel.send(m.address(), bytes, state) == 0;
+      return channel.sendLate(m.address(), bytes, state) == 0;
     }
   }
 }

@@ -5,6 +5,7 @@ import io.troupe.fuse.libc.CallState;
 import io.troupe.fuse.protocol.InvalEntryOut;
 import io.troupe.fuse.protocol.InvalInodeOut;
 import io.troupe.fuse.protocol.ReplyHeader;
+import io.troupe.fuse.protocol.Roots;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -41,6 +42,8 @@ public final class Notifier {
 
   private volatile Optional<Channel> channel = Optional.empty();
 
+  private volatile Roots roots = Roots.ONE;
+
   private static ThreadPoolExecutor pool(
       int most, BlockingQueue<Runnable> queue, RejectedExecutionHandler full) {
     return new ThreadPoolExecutor(
@@ -51,6 +54,15 @@ public final class Notifier {
         queue,
         Thread.ofPlatform().daemon().name("fuse-notify").factory(),
         full);
+  }
+
+  /** How the kernel numbers inodes; to be told before all else. */
+  public void number(Roots as) {
+    roots = as;
+  }
+
+  public Roots roots() {
+    return roots;
   }
 
   /** Until then, and after the end, the kernel has nothing to be told of. */
@@ -67,7 +79,7 @@ public final class Notifier {
     return send(
             InvalInodeOut.CODE,
             InvalInodeOut.BYTES,
-            (m, at) -> InvalInodeOut.writeAttributesOnly(m, at, inode))
+            (m, at) -> InvalInodeOut.writeAttributesOnly(m, at, roots.nodeOf(inode)))
         == 0;
   }
 
@@ -83,7 +95,7 @@ public final class Notifier {
               send(
                   InvalEntryOut.CODE,
                   InvalEntryOut.bytes(name),
-                  (m, at) -> InvalEntryOut.write(m, at, directory, name, flags));
+                  (m, at) -> InvalEntryOut.write(m, at, roots.nodeOf(directory), name, flags));
         },
         atOnce);
   }

@@ -4,12 +4,14 @@ import io.troupe.actors.carry.CarryingThread;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
 import io.troupe.fuse.libc.CallState;
 import io.troupe.fuse.libc.Pages;
 import io.troupe.fuse.protocol.InvalInodeOut;
 import io.troupe.fuse.protocol.Opcode;
 import io.troupe.fuse.protocol.ReplyHeader;
 import io.troupe.fuse.protocol.RequestHeader;
+import io.troupe.fuse.protocol.Roots;
 import io.troupe.fuse.protocol.WriteIn;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -96,7 +98,12 @@ public final class Request {
   }
 
   public long nodeId() {
-    return nodeId;
+    return Roots.inodeOf(nodeId);
+  }
+
+  /** See {@link Roots}. */
+  public boolean isOfFirstRoot() {
+    return nodeId == FileId.ROOT_INODE;
   }
 
   /** Names it, also when the kernel sends it once more. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
+import io.troupe.fuse.protocol.Roots;
 import io.troupe.gateway.succession.Memo;
 import io.troupe.gateway.succession.Succession;
 import java.lang.foreign.Arena;
@@ -17,7 +18,8 @@ import org.junit.jupiter.api.Test;
 
 /** What one process has noted the next one finds, in the same memory. */
 final class EstateTest {
-  private static final Estate.Mount MOUNT = new Estate.Mount(Path.of("/mnt/a b"), 57, 45, 1L << 39);
+  private static final Estate.Mount MOUNT =
+      new Estate.Mount(Path.of("/mnt/a b"), 57, 45, 1L << 39, Roots.TWO);
   private static final LockOwner OWNER = new LockOwner(0, 11, false);
 
   private final MemorySegment memory = Arena.ofAuto().allocate(1 << 16, Long.BYTES);

@@ -261,11 +261,16 @@ public final class Grants {
             || !rules.contains(Rule.CLAIM_FREE_NAMES));
   }
 
-  /**
-   * Whether somebody may have deferred changes under an earlier Volume, and not handed them over.
-   */
-  public boolean awaitsHolders() {
-    return holdings.recalls(List.of()).stream().anyMatch(r -> !r.isHeard);
+  /** Whether nobody else has changed an inode since a holder has got it alone. */
+  public boolean isAlone(long id, long inode) {
+    return holdings.writer(inode).filter(h -> h.id == id).isPresent()
+        || holdings.recalls(List.of(inode)).stream()
+            .anyMatch(
+                r ->
+                    r.holder.id == id
+                        && !r.isHeard
+                        && (r.recall.cause() == Recall.Cause.ALL
+                            || r.recall.alone().contains(inode)));
   }
 
   /**

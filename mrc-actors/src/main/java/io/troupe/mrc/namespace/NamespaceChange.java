@@ -137,10 +137,12 @@ public final class NamespaceChange {
   /**
    * See {@link VolumeCommand.HandOver}.
    *
+   * @param isAlone whether its holder has held an inode alone all the time
    * @param each is told of those that are carried out now
    */
-  public Result<Taken> take(VolumeCommand.HandOver changes, Consumer<Deferred> each) {
-    return new Taking(tree, removal, feed).take(changes, now, each);
+  public Result<Taken> take(
+      VolumeCommand.HandOver changes, LongPredicate isAlone, Consumer<Deferred> each) {
+    return new Taking(tree, removal, feed, now, isAlone).take(changes, each);
   }
 
   /** Remembers that somebody may have delegations; ENOENT where the volume is not to stay. */

@@ -9,7 +9,6 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
-import io.troupe.actors.id.PartitionId;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -171,7 +170,7 @@ record Promises(TreeChange tree, FileTime now, Removal removal) {
 
   private long make(Share.Make m) {
     Head head = tree.head().orElseThrow();
-    long inode = ((long) tree.partition.number() << PartitionId.INODE_BITS) | head.nextSerial();
+    long inode = tree.inodeOf(head.nextSerial());
     int mode = FileType.DIRECTORY.bits() | (m.mode() & FileType.PERMISSION_MASK);
     tree.put(
         new InodeRecord(

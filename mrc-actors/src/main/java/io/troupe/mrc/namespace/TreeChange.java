@@ -164,7 +164,10 @@ final class TreeChange extends Tree {
   /** Who knows it by a delegation has to ask, and waits as all others do. */
   void hold(Share share, TransactionId id) {
     switch (share) {
-      case Share.Entry e -> effects.subject(Subjects.ofName(e.directory(), e.name()));
+      case Share.Entry e -> {
+        effects.subject(Subjects.ofName(e.directory(), e.name()));
+        effects.subject(e.directory()); // who has made it knows which names are missing
+      }
       case Share.Make m -> {}
       case Share.Link l -> effects.subject(l.inode());
       case Share.Unlink u -> effects.subject(u.inode());

@@ -14,12 +14,9 @@ import io.troupe.mrc.delegation.Grants;
 import io.troupe.mrc.namespace.Namespace;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import java.time.Clock;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.NavigableMap;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -27,9 +24,6 @@ import java.util.function.Supplier;
 final class HandOvers {
   /** Their places are as old as the last of them. */
   private static final int RESERVED = 128;
-
-  /** A number is used within a second, and handed over before its holder is given up. */
-  private static final Duration OUTSTANDING = Duration.ofSeconds(30);
 
   private final Namespace namespace;
   private final DirectoryPlacement directories;
@@ -39,9 +33,6 @@ final class HandOvers {
   private final Consumer<QueuedChange<?>> changes;
   private final Supplier<Room> room;
   private final Clock clock;
-
-  /** By second the lowest number that was reserved in it, of the last few. */
-  private final NavigableMap<Long, Long> reserved = new TreeMap<>();
 
   HandOvers(
       Namespace namespace,
@@ -85,23 +76,7 @@ final class HandOvers {
                 areWelcome()
                     ? n.reserve(RESERVED)
                     : Result.failed(Errno.ENOSPC, "too much is open"),
-            result -> {
-              if (result instanceof Result.Ok<Reserved>(Reserved numbers)) {
-                outstanding().putIfAbsent(clock.instant().getEpochSecond(), numbers.first());
-              }
-              c.replyTo().tell(result);
-            }));
-  }
-
-  private NavigableMap<Long, Long> outstanding() {
-    reserved.headMap(clock.instant().minus(OUTSTANDING).getEpochSecond()).clear();
-    return reserved;
-  }
-
-  /** Whether a holder may have made an inode of which the records know nothing yet. */
-  boolean mayCome(long inode) {
-    return grants.awaitsHolders()
-        || outstanding().values().stream().anyMatch(first -> first <= inode);
+            c.replyTo()::tell));
   }
 
   QueuedChange<Taken> take(VolumeCommand.HandOver c, Optional<Attempt> attempt) {
@@ -110,13 +85,20 @@ final class HandOvers {
             n -> {
               made.clear(); // a batch may be begun anew
               opens.areAboutToBe(c.opens());
-              return n.take(c, change -> note(change, made));
+              return n.take(
+                  c, inode -> grants.isAlone(c.holder(), inode), change -> note(change, made));
             },
             (result, recalled) -> {
               if (result instanceof Result.Ok<Taken>) {
                 opens.handedOver(c, attempt.map(Attempt::operation), made);
               }
-              c.replyTo().tell(result.map(t -> new Taken(t.upTo(), t.conflicts(), areWelcome())));
+              c.replyTo()
+                  .tell(
+                      result instanceof Result.Failed<Taken> f && f.errno() != Errno.ESTALE
+                          ? Result.failed(
+                              Errno.EAGAIN,
+                              f.detail()) // its holder has nothing else to do with them
+                          : result.map(t -> new Taken(t.upTo(), t.conflicts(), areWelcome())));
             })
         .by(new Author(c.holder(), Author.Waits.FOR_NONE))
         .leaving(taken -> made);

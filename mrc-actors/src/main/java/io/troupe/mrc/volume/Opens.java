@@ -298,11 +298,12 @@ final class Opens implements Batches.Openers {
    */
   void handedOver(VolumeCommand.HandOver c, Optional<OperationId> id, List<Long> made) {
     made.forEach(grace::made);
-    if (c.opens().isEmpty() || !attempts.countsOpen(id)) {
-      return;
-    }
+    boolean isFirst = !c.opens().isEmpty() && attempts.countsOpen(id);
     for (long inode : c.opens()) {
-      if (namespace.attributes(inode) instanceof Result.Ok<Attributes>(Attributes a)) {
+      if ((isFirst || made.contains(inode))
+          && openCounts.opens(inode, c.session())
+              == 0 // it asks for no other before this is answered
+          && namespace.attributes(inode) instanceof Result.Ok<Attributes>(Attributes a)) {
         openCounts.open(inode, c.session());
         if (a.nlink() == 0) {
           nameless.add(inode);

@@ -15,7 +15,6 @@ import io.troupe.mrc.delegation.Author;
 import io.troupe.mrc.delegation.Grants;
 import io.troupe.mrc.delegation.Rule;
 import io.troupe.mrc.namespace.Namespace;
-import io.troupe.mrc.namespace.NamespaceChange;
 import io.troupe.mrc.namespace.Records;
 import io.troupe.mrc.namespace.Replay;
 import io.troupe.mrc.placement.DirectoryPlacement;
@@ -290,7 +289,7 @@ final class ServedPartition {
           // For good: the OSD is about to forget that it ever had it.
           change(
               QueuedChange.<Done>reclaiming(
-                      n -> relocate(c, n),
+                      n -> n.relocate(c.inode(), c.view(), c.from(), c.to()),
                       result ->
                           c.replyTo().tell(result.map(done -> new Noted(!opens.mayGo(c.inode())))))
                   .synced());
@@ -332,7 +331,9 @@ final class ServedPartition {
 
   private void list(long reader, VolumeCommand.ReadDirectory c, boolean hasWaited) {
     Runnable again = () -> ask(c, () -> list(reader, c, true));
-    if (!delegating.grants().holdsBack(reader, c.inode(), again)) {
+    if (!delegating
+        .grants()
+        .holdsBack(reader, c.inode(), () -> ask(c, () -> list(reader, c, hasWaited)))) {
       neighbours.readDirectory(
           c, (page, answer) -> delegating.lists(reader, c.inode(), page, hasWaited, again, answer));
     }
@@ -365,16 +366,6 @@ final class ServedPartition {
         change(DiskLag.isReliedOn(attempt) ? taking.synced() : taking);
       }
     }
-  }
-
-  /** An OSD drops the content of a file that it is told is gone. */
-  private Result<Done> relocate(VolumeCommand.Relocate c, NamespaceChange n) {
-    Result<Done> result = n.relocate(c.inode(), c.view(), c.from(), c.to());
-    return result instanceof Result.Failed<Done> f
-            && f.errno() == Errno.ENOENT
-            && handOvers.mayCome(c.inode())
-        ? Result.failed(Errno.EAGAIN, "a mount may have made inode " + c.inode() + " by itself")
-        : result;
   }
 
   /** On the disk before the OSDs cut, which cannot be taken back. */

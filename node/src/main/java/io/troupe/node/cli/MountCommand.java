@@ -66,7 +66,9 @@ final class MountCommand implements Callable<Integer> {
               System.err.printf(
                   "troupe: the process of the mount on %s has died; Linux before 6.9 cannot hand a mount over, so it is mounted anew, and what was open there has to be opened again%n",
                   directory));
-      FuseMount.check(directory);
+      if (left.isEmpty()) { // else what is left stays until there is something in its place
+        FuseMount.check(directory);
+      }
     }
     CountDownLatch end = new CountDownLatch(1);
     CountDownLatch closed = new CountDownLatch(1);

@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /** Backlogs in memory, which outlive a simulated process. */
 final class MemoryShelf implements BacklogShelf, BacklogFile.Codec {
@@ -22,14 +23,14 @@ final class MemoryShelf implements BacklogShelf, BacklogFile.Codec {
 
   @Override
   public Optional<Entry> begin(int partition, long holder) {
-    // Room for some twenty: it wraps, and is full at times.
+    // Room for 21: it wraps, and is full at times.
     all.add(
         new Kept(partition, BacklogFile.begin(MemorySegment.ofArray(new long[50]), this, holder)));
     return Optional.of(all.getLast());
   }
 
   @Override
-  public List<Entry> abandoned() {
+  public List<Entry> abandoned(OptionalLong dead) {
     return List.copyOf(all);
   }
 

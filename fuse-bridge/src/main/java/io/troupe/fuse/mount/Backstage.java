@@ -1,0 +1,63 @@
+package io.troupe.fuse.mount;
+
+import io.troupe.fuse.libc.Mounts;
+import io.troupe.fuse.protocol.Roots;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** A place out of sight for a mount that gets a second root: see {@link Roots}. */
+public final class Backstage implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Backstage.class);
+  private static final long MS_BIND = 4096;
+
+  private final Path path;
+
+  private Backstage(Path path) {
+    this.path = path;
+  }
+
+  /** Empty where this process may not bind, or has no directory for it. */
+  public static Optional<Backstage> ifPossible(Mounter mounter) {
+    if (!(mounter instanceof KernelMounter)) {
+      return Optional.empty();
+    }
+    try {
+      Backstage stage = new Backstage(Files.createTempDirectory("troupe-mount-").toRealPath());
+      if (bind(stage.path, stage.path) == 0
+          && Mounts.unmount(stage.path.toString(), Mounts.MNT_DETACH) == 0) {
+        return Optional.of(stage);
+      }
+      stage.close();
+    } catch (IOException e) {
+      LOG.debug("no second root", e);
+    }
+    return Optional.empty();
+  }
+
+  private static int bind(Path from, Path to) {
+    return Mounts.mount(from.toString(), to.toString(), "", MS_BIND, "");
+  }
+
+  public Path path() {
+    return path;
+  }
+
+  /** Shows what is mounted here, and served. */
+  public void showOn(Path directory) throws MountException {
+    int r = bind(path.resolve(Roots.SECOND_NAME), directory);
+    if (r < 0) {
+      throw new MountException("cannot mount on " + directory + ": errno " + -r);
+    }
+  }
+
+  /** A mount that is not shown ends with this. */
+  @Override
+  public void close() throws IOException {
+    int unused = Mounts.unmount(path.toString(), Mounts.MNT_DETACH);
+    Files.deleteIfExists(path);
+  }
+}
