@@ -62,7 +62,7 @@ public final class FuseMount implements AutoCloseable {
   private final RequestPool pool;
   private final List<DeviceChannel> channels;
   private final List<Reader> readers;
-  private final Keeper keeper;
+  private final CompletableFuture<Keeper> keeper = new CompletableFuture<>();
   private final AtomicInteger readersLeft;
   private final CompletableFuture<Void> unmounted = new CompletableFuture<>();
 
@@ -73,9 +73,7 @@ public final class FuseMount implements AutoCloseable {
       Connection connection,
       Operations operations,
       RequestPool pool,
-      List<DeviceChannel> channels,
-      Keeper keeper) {
-    this.keeper = keeper;
+      List<DeviceChannel> channels) {
     this.directory = directory;
     this.settings = settings;
     this.mounter = mounter;
@@ -143,8 +141,8 @@ public final class FuseMount implements AutoCloseable {
             new Connection(was.device()),
             operations,
             pool,
-            channels,
-            Keeper.start(left, successor));
+            channels);
+    mount.keeper.complete(Keeper.start(left, successor));
     mount.start();
     LOG.info("taken over volume={} directory={}", settings.volume(), was.directory());
     return mount;
@@ -175,31 +173,28 @@ public final class FuseMount implements AutoCloseable {
     Path path = MountPoint.prepare(directory, mounter);
     fs.succession().ifPresent(Succession::begin);
     Optional<Backstage> backstage =
-        settings.roots() == Roots.TWO ? Backstage.ifPossible(mounter) : Optional.empty();
-    if (backstage.isEmpty()) {
-      return mount(fs, path, path, settings, mounter, successor);
-    }
-    try (Backstage stage = backstage.get()) {
-      FuseMount mount = mount(fs, stage.path(), path, settings, mounter, successor);
-      stage.showOn(path);
-      return mount;
+        settings.roots() == Roots.TWO ? Backstage.ifPossible(mounter, path) : Optional.empty();
+    try {
+      return mount(fs, path, backstage, settings, mounter, successor);
+    } finally {
+      if (backstage.isPresent()) {
+        backstage.get().close();
+      }
     }
   }
 
-  /**
-   * @param at where it is mounted; another place than its path for one with a second root
-   */
   private static FuseMount mount(
       InodeFileSystem fs,
-      Path at,
       Path path,
+      Optional<Backstage> backstage,
       FuseSettings settings,
       Mounter mounter,
       Optional<List<String>> successor)
       throws IOException {
+    Path at = backstage.map(Backstage::path).orElse(path);
     Operations operations =
         new Operations(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
-    Roots roots = at.equals(path) ? Roots.ONE : Roots.TWO;
+    Roots roots = backstage.isEmpty() ? Roots.ONE : Roots.TWO;
     operations.number(roots);
     DeviceChannel first = mounter.mount(at, settings.options());
     List<DeviceChannel> channels = new ArrayList<>();
@@ -216,14 +211,20 @@ public final class FuseMount implements AutoCloseable {
       InitIn kernel = operations.offer();
       Estate.Mount agreed =
           new Estate.Mount(path, connection.minor(), kernel.minor(), kernel.flags(), roots);
-      Keeper keeper =
+      Optional<Inheritance> left =
           successor.isPresent()
-              ? Keeper.start(bequeath(operations, agreed, channels), successor.get())
-              : Keeper.start(agreed);
+              ? Optional.of(bequeath(operations, agreed, channels))
+              : Optional.empty();
       FuseMount mount =
-          new FuseMount(path, settings, mounter, connection, operations, pool, channels, keeper);
+          new FuseMount(path, settings, mounter, connection, operations, pool, channels);
       mount.start();
       serving = true;
+      mount.show(
+          backstage,
+          () ->
+              left.isPresent()
+                  ? Keeper.start(left.get(), successor.orElseThrow())
+                  : Keeper.start(agreed));
       if (settings.readAheadBytes() > 0) {
         connection.setReadAhead(settings.readAheadBytes());
       }
@@ -283,6 +284,29 @@ public final class FuseMount implements AutoCloseable {
     }
   }
 
+  private interface KeeperStart {
+    Keeper start() throws IOException;
+  }
+
+  /** The keeper comes last: no process is to go on with a mount that nobody sees. */
+  private void show(Optional<Backstage> backstage, KeeperStart start) throws IOException {
+    try {
+      if (backstage.isPresent()) {
+        backstage.get().moveTo(directory);
+      }
+      keeper.complete(start.start());
+    } catch (IOException e) {
+      if (connection.isMountedOn(directory)) {
+        mounter.unmount(directory, true);
+      }
+      throw e;
+    }
+  }
+
+  private void endKeeper() {
+    var unused = keeper.thenAccept(Keeper::close);
+  }
+
   private void start() {
     for (int i = 0; i < readers.size(); i++) {
       Reader reader = readers.get(i);
@@ -310,7 +334,7 @@ public final class FuseMount implements AutoCloseable {
 
   /** On the last reader: nothing comes in any more; what is under way goes on to its end. */
   private void end() {
-    keeper.close();
+    endKeeper();
     boolean quiet = false;
     try {
       quiet = pool.awaitAll(settings.unmountTimeout());
@@ -348,7 +372,7 @@ public final class FuseMount implements AutoCloseable {
       }
     } catch (TimeoutException e) {
       LOG.error(
-          "not all could be made durable at unmount: no answer within {} s; are all roots there?",
+          "not all could be made durable at unmount: no answer within {} s; are all nodes there?",
           settings.unmountTimeout().toSeconds());
     } catch (ExecutionException | CompletionException e) {
       LOG.error("not all could be made durable at unmount", e);
@@ -378,7 +402,7 @@ public final class FuseMount implements AutoCloseable {
    */
   @Override
   public void close() throws IOException {
-    keeper.close(); // who is killed on its way out is not to be followed
+    endKeeper(); // who is killed on its way out is not to be followed
     try {
       if (!unmountedInTime()) {
         LOG.warn(

@@ -1,6 +1,7 @@
 package io.troupe.gateway.backlog;
 
 import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.fs.FileTime;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -98,6 +99,10 @@ final class Backlog {
   /** The number of the last change. */
   long last() {
     return last;
+  }
+
+  Optional<FileTime> lastTime() {
+    return Optional.ofNullable(waiting.peekLast()).map(w -> w.noted().change().at());
   }
 
   /** Whether the MRC has all up to that number. */

@@ -31,14 +31,11 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The backlogs of one client in one volume. It defers nothing before it has a shelf. Thread-safe.
  */
 public final class Backlogs {
-  private static final Logger LOG = LoggerFactory.getLogger(Backlogs.class);
   private static final Result<Done> OK = Result.ok(Done.DONE);
 
   /** Longer than it is tried to take a mount over. */
@@ -145,7 +142,7 @@ public final class Backlogs {
             .holder()
             .defer(
                 wish.partition().number(),
-                FileTime.of(around.clock().instant()),
+                courier.notBeforeLast(FileTime.of(around.clock().instant())),
                 forecast -> wish.foresight().of(forecast, places),
                 change -> courier.add(change, wish.kind() == Kind.OPENING, wish.memo()));
     if (outcome instanceof Holder.Deferral.Made(Foreseen change)) {

@@ -4,6 +4,7 @@ import io.troupe.actors.delegation.Taken;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.delegation.Foreseen;
@@ -71,6 +72,14 @@ final class Courier {
   /** It takes nothing for a second. */
   synchronized void pause() {
     unwelcomeUntil = around.timer().nanos() + Duration.ofSeconds(1).toNanos();
+  }
+
+  /**
+   * Within a backlog no time goes back, though the clock does: it would be taken for that of
+   * others.
+   */
+  synchronized FileTime notBeforeLast(FileTime now) {
+    return backlog.lastTime().filter(last -> last.compareTo(now) > 0).orElse(now);
   }
 
   /** False where it takes no more now; else {@link #added} follows. */

@@ -48,28 +48,28 @@ public final class Forecast {
     return likely.get();
   }
 
-  private Optional<Attributes> known(long inode) {
-    return PartitionId.numberOf(inode) == partition
+  /** Where it is held alone. */
+  private Optional<Attributes> claimed(long inode) {
+    return PartitionId.numberOf(inode) == partition && cache.isClaimed(inode)
         ? cache.attributes(inode).filter(a -> a.nlink() > 0)
         : Optional.empty();
   }
 
+  /** The same of what is worth a claim. */
+  private Optional<Attributes> wanted(long inode) {
+    if (PartitionId.numberOf(inode) == partition && cache.lacksClaim(inode)) {
+      unclaimed.add(inode);
+    }
+    return claimed(inode);
+  }
+
   private Optional<Attributes> directory(long inode) {
-    return known(inode).filter(Attributes::isDirectory);
+    return wanted(inode).filter(Attributes::isDirectory);
   }
 
   private Optional<Attributes> target(long directory, Name name) {
     long inode = cache.target(directory, name);
-    return inode > 0 ? known(inode) : Optional.empty();
-  }
-
-  private boolean areClaimed(long... inodes) {
-    for (long inode : inodes) {
-      if (!cache.isClaimed(inode)) {
-        unclaimed.add(inode);
-      }
-    }
-    return unclaimed.isEmpty();
+    return inode > 0 ? wanted(inode) : Optional.empty();
   }
 
   /**
@@ -87,7 +87,7 @@ public final class Forecast {
       Optional<byte[]> target,
       Supplier<Optional<Place>> places) {
     Optional<Attributes> directory = directory(parent);
-    if (directory.isEmpty() || cache.target(parent, name) != 0 || !areClaimed(parent)) {
+    if (directory.isEmpty() || cache.target(parent, name) != 0) {
       return Optional.empty();
     }
     return places
@@ -117,11 +117,8 @@ public final class Forecast {
   public Optional<Foreseen> link(long inode, long parent, Name name) {
     Optional<Attributes> directory = directory(parent);
     Optional<Attributes> linked =
-        known(inode).filter(a -> !a.isDirectory() && a.nlink() < AttributeRules.MAX_LINKS);
-    if (directory.isEmpty()
-        || linked.isEmpty()
-        || cache.target(parent, name) != 0
-        || !areClaimed(parent, inode)) {
+        wanted(inode).filter(a -> !a.isDirectory() && a.nlink() < AttributeRules.MAX_LINKS);
+    if (directory.isEmpty() || linked.isEmpty() || cache.target(parent, name) != 0) {
       return Optional.empty();
     }
     return Optional.of(
@@ -137,7 +134,7 @@ public final class Forecast {
     Optional<Attributes> directory = directory(parent);
     Optional<Attributes> found = target(parent, name).filter(a -> !a.isDirectory());
     likely = () -> cache.beside(parent, name);
-    if (directory.isEmpty() || found.isEmpty() || !areClaimed(parent, found.get().inode())) {
+    if (directory.isEmpty() || found.isEmpty()) {
       return Optional.empty();
     }
     return Optional.of(
@@ -156,6 +153,7 @@ public final class Forecast {
     Optional<Attributes> to = directory(newParent);
     Optional<Attributes> found =
         target(parent, name).filter(a -> !a.isDirectory() || parent == newParent);
+    likely = () -> cache.beside(parent, name);
     if (from.isEmpty() || to.isEmpty() || found.isEmpty()) {
       return Optional.empty();
     }
@@ -169,9 +167,7 @@ public final class Forecast {
                         && !a.isDirectory()
                         && !moved.isDirectory()
                         && there != moved.inode());
-    likely = () -> cache.beside(parent, name);
-    if ((there != 0 && replaced.isEmpty())
-        || !areClaimed(parent, newParent, moved.inode(), there == 0 ? parent : there)) {
+    if (there != 0 && replaced.isEmpty()) {
       return Optional.empty();
     }
     List<Attributes> inodes = new ArrayList<>(4);
@@ -189,10 +185,6 @@ public final class Forecast {
   }
 
   /** To claim one inode for this would take as long as to have it changed. */
-  private Optional<Attributes> claimed(long inode) {
-    return known(inode).filter(a -> cache.isClaimed(inode));
-  }
-
   public Optional<Foreseen> setAttributes(long inode, AttributeChange change) {
     return claimed(inode)
         .filter(a -> change.newFileReplicas() == 0)

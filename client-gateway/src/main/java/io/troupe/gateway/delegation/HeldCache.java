@@ -141,20 +141,29 @@ final class HeldCache {
     return held.inode(inode).filter(i -> i.isClaimed).isPresent();
   }
 
+  /** Whether a claim would make it so that changes of the inode can be deferred, if it is given. */
+  boolean lacksClaim(long inode) {
+    return inode > 0
+        && (attributes(inode).isPresent()
+            ? !isClaimed(inode)
+            : blindChanges == 0 && !stamps.isChanging(inode) && !isDeferred(inode));
+  }
+
   /** Some files beside one that could be claimed, too. */
   List<Long> beside(long directory, Name name) {
     return held.beside(directory, name, VolumeCommand.MAX_CLAIMED).stream()
         .filter(
             inode ->
-                !isClaimed(inode) && attributes(inode).filter(a -> !a.isDirectory()).isPresent())
+                lacksClaim(inode) && attributes(inode).filter(Attributes::isDirectory).isEmpty())
         .toList();
   }
 
   /** The answer to a claim. */
-  void claimed(int partition, long stamp, List<Long> inodes) {
-    for (long inode : inodes) {
-      if (isGiven(partition, inode, stamp) && stamps.isQuietSince(inode, stamp)) {
-        held.enter(inode).isClaimed = true;
+  void claimed(int partition, long stamp, List<Attributes> inodes) {
+    for (Attributes a : inodes) {
+      if (isGiven(partition, a.inode(), stamp) && stamps.isQuietSince(a.inode(), stamp)) {
+        seen(partition, stamp, a);
+        held.enter(a.inode()).isClaimed = true;
       }
     }
   }

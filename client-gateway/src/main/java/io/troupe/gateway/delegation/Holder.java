@@ -219,11 +219,14 @@ public final class Holder implements Delegations {
         around.cluster().askVolume(partition, r -> new VolumeCommand.Claim(id(), inodes, r));
     return answer.thenApply(
         result -> {
-          List<Long> given =
+          List<Attributes> given =
               result instanceof Result.Ok<Claimed>(Claimed c) ? c.inodes() : List.of();
           synchronized (cache) {
             stamp.ifPresent(s -> cache.claimed(partition.number(), s, given));
-            share(wanted.inodes().stream().filter(i -> !given.contains(i)).toList());
+            share(
+                wanted.inodes().stream()
+                    .filter(i -> given.stream().noneMatch(a -> a.inode() == i))
+                    .toList());
           }
           return result;
         });

@@ -21,13 +21,14 @@ public final class Backstage implements AutoCloseable {
   }
 
   /** Empty where this process may not bind, or has no directory for it. */
-  public static Optional<Backstage> ifPossible(Mounter mounter) {
+  public static Optional<Backstage> ifPossible(Mounter mounter, Path target) {
     if (!(mounter instanceof KernelMounter)) {
       return Optional.empty();
     }
     try {
       Backstage stage = new Backstage(Files.createTempDirectory("troupe-mount-").toRealPath());
-      if (bind(stage.path, stage.path) == 0
+      if (!stage.path.startsWith(target) // which would cover it
+          && bind(stage.path, stage.path) == 0
           && Mounts.unmount(stage.path.toString(), Mounts.MNT_DETACH) == 0) {
         return Optional.of(stage);
       }
@@ -46,12 +47,13 @@ public final class Backstage implements AutoCloseable {
     return path;
   }
 
-  /** Shows what is mounted here, and served. */
-  public void showOn(Path directory) throws MountException {
+  /** What is mounted here, and served, is there instead. */
+  public void moveTo(Path directory) throws IOException {
     int r = bind(path.resolve(Roots.SECOND_NAME), directory);
     if (r < 0) {
       throw new MountException("cannot mount on " + directory + ": errno " + -r);
     }
+    close();
   }
 
   /** A mount that is not shown ends with this. */

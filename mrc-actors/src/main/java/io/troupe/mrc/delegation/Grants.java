@@ -248,6 +248,7 @@ public final class Grants {
         inodes.stream()
             .filter(
                 i -> !busy.contains(i) && !busy.contains(Subjects.firstIn(i)) && isFree(holder, i))
+            .filter(i -> holdings.unheard(List.of(i)).isEmpty())
             .toList();
     grant(id, free, free);
     return free;

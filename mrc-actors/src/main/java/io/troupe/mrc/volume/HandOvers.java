@@ -6,6 +6,7 @@ import io.troupe.actors.delegation.Reserved;
 import io.troupe.actors.delegation.Taken;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.VolumeCommand;
@@ -14,9 +15,10 @@ import io.troupe.mrc.delegation.Grants;
 import io.troupe.mrc.namespace.Namespace;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import java.time.Clock;
-import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -63,10 +65,11 @@ final class HandOvers {
             .limit(areWelcome() ? VolumeCommand.MAX_CLAIMED : 0)
             .filter(inode -> namespace.isForeseeable(inode, directories))
             .toList();
-    c.replyTo()
-        .tell(
-            Result.ok(
-                new Claimed(grants.claim(c.holder(), possible), FileTime.of(clock.instant()))));
+    List<Attributes> given =
+        grants.claim(c.holder(), possible).stream()
+            .map(inode -> namespace.attributes(inode).orThrow())
+            .toList();
+    c.replyTo().tell(Result.ok(new Claimed(given, FileTime.of(clock.instant()))));
   }
 
   void reserve(VolumeCommand.Reserve c) {
@@ -80,13 +83,15 @@ final class HandOvers {
   }
 
   QueuedChange<Taken> take(VolumeCommand.HandOver c, Optional<Attempt> attempt) {
-    List<Long> made = new ArrayList<>();
+    Set<Long> made = new HashSet<>();
     return QueuedChange.<Taken>reclaimingAndOpening(
             n -> {
               made.clear(); // a batch may be begun anew
               opens.areAboutToBe(c.opens());
               return n.take(
-                  c, inode -> grants.isAlone(c.holder(), inode), change -> note(change, made));
+                  c,
+                  inode -> made.contains(inode) || grants.isAlone(c.holder(), inode),
+                  change -> note(change, made));
             },
             (result, recalled) -> {
               if (result instanceof Result.Ok<Taken>) {
@@ -101,10 +106,10 @@ final class HandOvers {
                           : result.map(t -> new Taken(t.upTo(), t.conflicts(), areWelcome())));
             })
         .by(new Author(c.holder(), Author.Waits.FOR_NONE))
-        .leaving(taken -> made);
+        .leaving(taken -> List.copyOf(made));
   }
 
-  private void note(Deferred change, List<Long> made) {
+  private void note(Deferred change, Set<Long> made) {
     if (change instanceof Deferred.Make c) {
       made.add(c.inode());
     } else if (change instanceof Deferred.SetAttributes c && c.change().mtime().isPresent()) {

@@ -296,7 +296,7 @@ final class Opens implements Batches.Openers {
   /**
    * It is durable. They are counted beyond the limit, too: no more are made until there is room.
    */
-  void handedOver(VolumeCommand.HandOver c, Optional<OperationId> id, List<Long> made) {
+  void handedOver(VolumeCommand.HandOver c, Optional<OperationId> id, Set<Long> made) {
     made.forEach(grace::made);
     boolean isFirst = !c.opens().isEmpty() && attempts.countsOpen(id);
     for (long inode : c.opens()) {
