@@ -7,6 +7,7 @@ import io.troupe.bench.engines.EnginesBench;
 import io.troupe.bench.faults.FaultsBench;
 import io.troupe.bench.leases.LeasesBench;
 import io.troupe.bench.metadata.MetadataBench;
+import io.troupe.bench.mount.GrowthBench;
 import io.troupe.bench.mount.MountBench;
 import io.troupe.bench.objects.ObjectsBench;
 import io.troupe.bench.replicas.ReplicasBench;
@@ -32,6 +33,7 @@ import picocli.CommandLine.Command;
       ReplicasBench.class,
       LeasesBench.class,
       MountBench.class,
+      GrowthBench.class,
       CopiesBench.class,
       FaultsBench.class
     })

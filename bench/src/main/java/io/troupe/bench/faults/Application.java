@@ -19,8 +19,8 @@ abstract class Application {
   private static final int MOST_TOLD = 5;
   private static final Duration SOON = Duration.ofMillis(50);
 
-  /** The other mount's kernel may use what it knows for a second. */
-  private static final long CACHES_SECONDS = 10;
+  /** A mount that was given up tells late of what it has written. */
+  private static final long LATE_SECONDS = 10;
 
   /** In the mount in which it works. */
   final Path root;
@@ -270,7 +270,7 @@ abstract class Application {
    * @throws WrongResult where there is a difference that stays
    */
   void verify(Path mount) throws IOException, InterruptedException {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(CACHES_SECONDS);
+    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(LATE_SECONDS);
     while (true) {
       try {
         compare(mount.resolve(root.getFileName()));

@@ -132,8 +132,9 @@ public final class FaultsBench implements Callable<Integer> {
       }
     }
     Duration thinks = Duration.ofMillis(Math.min(TOOLS_THINK * think, TOOLS_LONGEST_THINK));
-    applications.add(SqliteWork.start(cluster.mounts().getFirst().resolve("sqlite"), thinks));
-    applications.add(GitWork.start(cluster.mounts().getLast().resolve("git"), thinks));
+    applications.addAll(SqliteWork.start(inEach(cluster, "sqlite"), thinks));
+    applications.add(GitWork.start(inEach(cluster, "git").reversed(), thinks));
+    applications.add(SharedWork.start(inEach(cluster, "shared"), Duration.ofMillis(think)));
     Dice dice = new Dice(random, away);
     for (int round = 1; round <= rounds && System.nanoTime() - end < 0; round++) {
       TimeUnit.SECONDS.sleep(between);
@@ -156,6 +157,10 @@ public final class FaultsBench implements Callable<Integer> {
     System.out.println("copies: " + cluster.compareCopies(VOLUME));
     applications.forEach(a -> a.failures().forEach(f -> System.out.println("in the end: " + f)));
     return outcomes.failed() + applications.stream().mapToInt(Application::failed).sum() == 0;
+  }
+
+  private static List<Path> inEach(Cluster cluster, String name) {
+    return cluster.mounts().stream().map(mount -> mount.resolve(name)).toList();
   }
 
   private static void awaitProgress(List<Application> applications) throws InterruptedException {

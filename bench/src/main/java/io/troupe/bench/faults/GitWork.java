@@ -38,14 +38,22 @@ final class GitWork extends Application {
 
   private int next = 1;
 
-  private GitWork(Path root, Duration thinks) {
-    super(root, thinks);
+  private final Path elsewhere;
+
+  private GitWork(List<Path> roots, Duration thinks) {
+    super(roots.getFirst(), thinks);
+    this.elsewhere = roots.getLast();
   }
 
-  /** Begins to work in a new directory. */
-  static GitWork start(Path root, Duration thinks) throws IOException {
+  /**
+   * Begins to work in a new directory.
+   *
+   * @param roots as two mounts have it: it commits in the first, and reads in the second
+   */
+  static GitWork start(List<Path> roots, Duration thinks) throws IOException {
+    Path root = roots.getFirst();
     Files.createDirectory(root);
-    GitWork work = new GitWork(root, thinks);
+    GitWork work = new GitWork(roots, thinks);
     String ignored = git(root, "init", "--quiet");
     work.begin();
     return work;
@@ -82,8 +90,13 @@ final class GitWork extends Application {
           Files.writeString(file, subject.repeat(100));
           String unusedAdd = git(root, "add", file.getFileName().toString());
           String unusedCommit = git(root, "commit", "--quiet", "--message", subject);
+          committed.add(subject);
+          String seen = git(elsewhere, "log", "-1", "--format=%s").strip();
+          if (!seen.equals(subject)) {
+            throw new WrongResult(elsewhere + " is at " + seen + ", not at " + subject);
+          }
         },
-        () -> committed.add(subject),
+        () -> {},
         () -> doubtful.add(subject));
   }
 

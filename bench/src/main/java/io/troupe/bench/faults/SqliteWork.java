@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 
 /** Inserts one number after the other into a database of SQLite, each in its own transaction. */
 final class SqliteWork extends Application {
@@ -17,24 +18,37 @@ final class SqliteWork extends Application {
   /** The outcome of their transactions is not known. */
   private final TreeSet<Long> doubtful = new TreeSet<>();
 
-  private long next = 1;
+  private final int writers;
+  private final int remainder;
+  private long next;
 
-  private SqliteWork(Path root, Duration thinks) {
+  private SqliteWork(Path root, int writers, int remainder, Duration thinks) {
     super(root, thinks);
+    this.writers = writers;
+    this.remainder = remainder;
   }
 
-  /** Begins to work in a new directory. */
-  static SqliteWork start(Path root, Duration thinks) throws IOException {
-    Files.createDirectory(root);
-    SqliteWork work = new SqliteWork(root, thinks);
-    String ignored = sqlite(root, DATABASE, "create table numbers (n integer primary key)");
-    work.begin();
-    return work;
+  /**
+   * Begins to work in a new directory: one for each mount, all in the same database.
+   *
+   * @param roots as each mount has it
+   */
+  static List<SqliteWork> start(List<Path> roots, Duration thinks) throws IOException {
+    Files.createDirectory(roots.getFirst());
+    String ignored =
+        sqlite(roots.getFirst(), DATABASE, "create table numbers (n integer primary key)");
+    List<SqliteWork> all =
+        IntStream.range(0, roots.size())
+            .mapToObj(i -> new SqliteWork(roots.get(i), roots.size(), i, thinks))
+            .toList();
+    all.forEach(Application::begin);
+    return all;
   }
 
   private static String sqlite(Path directory, String database, String statements)
       throws IOException {
-    return Tool.run(directory, List.of("sqlite3", "-bail", database, statements));
+    return Tool.run(
+        directory, List.of("sqlite3", "-bail", "-cmd", ".timeout 140000", database, statements));
   }
 
   @Override
@@ -47,7 +61,7 @@ final class SqliteWork extends Application {
 
   @Override
   void step() {
-    long number = next++;
+    long number = next++ * writers + remainder;
     attempt(
         "number " + number,
         () -> {
@@ -57,14 +71,17 @@ final class SqliteWork extends Application {
         () -> doubtful.add(number));
   }
 
-  /** Without locks, which the mount has in which the writer works: that one waits meanwhile. */
+  /** Without locks, since all writers wait meanwhile. */
   @Override
   void compare(Path through) throws IOException {
     String said =
         sqlite(
             through,
             "file:" + DATABASE + "?immutable=1",
-            "pragma integrity_check; select n from numbers");
+            "pragma integrity_check; select n from numbers where n % "
+                + writers
+                + " = "
+                + remainder);
     List<String> lines = said.lines().toList();
     TreeSet<Long> missing = new TreeSet<>(committed);
     TreeSet<Long> surplus = new TreeSet<>();

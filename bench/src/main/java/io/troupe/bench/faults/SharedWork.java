@@ -1,0 +1,129 @@
+package io.troupe.bench.faults;
+
+import io.troupe.bench.report.WrongResult;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * Changes something through one mount, and looks at it through the other at once, which has looked
+ * before: content, the end of a file that both append to, a mode, a name.
+ */
+final class SharedWork extends Application {
+  private static final int KINDS = 4;
+
+  private final List<Path> roots;
+  private final List<FileChannel> contents = new ArrayList<>();
+  private final List<FileChannel> logs = new ArrayList<>();
+  private long number;
+
+  private SharedWork(List<Path> roots, Duration thinks) {
+    super(roots.getFirst(), thinks);
+    this.roots = roots;
+  }
+
+  /**
+   * Begins to work in a new directory.
+   *
+   * @param roots as each of two mounts has it
+   */
+  static SharedWork start(List<Path> roots, Duration thinks) throws IOException {
+    Files.createDirectory(roots.getFirst());
+    SharedWork work = new SharedWork(roots, thinks);
+    work.begin();
+    return work;
+  }
+
+  /** Each of its calls is several, some of them for the other mount. */
+  @Override
+  boolean isQuick() {
+    return false;
+  }
+
+  @Override
+  void reopen() {
+    IOException gone = new IOException("its mount has gone");
+    Stream.concat(contents.stream(), logs.stream()).forEach(file -> closeAfter(gone, file));
+    contents.clear();
+    logs.clear();
+  }
+
+  @Override
+  void step() {
+    number++;
+    attempt("pair " + number, this::pair, () -> {}, this::reopen);
+  }
+
+  private void pair() throws IOException {
+    for (int i = logs.size(); i < roots.size(); i++) {
+      contents.add(
+          FileChannel.open(
+              roots.get(i).resolve("content"),
+              StandardOpenOption.CREATE,
+              StandardOpenOption.READ,
+              StandardOpenOption.WRITE));
+      logs.add(
+          FileChannel.open(
+              roots.get(i).resolve("log"), StandardOpenOption.CREATE, StandardOpenOption.APPEND));
+    }
+    int kind = (int) (number % KINDS);
+    int writer = (int) (number / KINDS / 3 % 2);
+    look(kind, 1 - writer);
+    long before = look(kind, 1 - writer);
+    long changed = change(kind, writer, before);
+    long seen = look(kind, 1 - writer);
+    // An append that has failed may come late, and one twice after an OSD was started anew.
+    if (kind == 1 ? seen < changed : seen != changed) {
+      throw new WrongResult(
+          "pair %d of kind %d: %s shows %d where %s has made %d of %d"
+              .formatted(
+                  number, kind, roots.get(1 - writer), seen, roots.get(writer), changed, before));
+    }
+  }
+
+  private long look(int kind, int mount) throws IOException {
+    return switch (kind) {
+      case 0 -> {
+        ByteBuffer read = ByteBuffer.allocate(Long.BYTES);
+        yield contents.get(mount).read(read, 0) < 0 ? 0 : read.getLong(0);
+      }
+      case 1 -> logs.get(mount).size();
+      case 2 ->
+          (Integer) Files.getAttribute(roots.get(mount).resolve("content"), "unix:mode") & 077;
+      default -> Files.exists(roots.get(mount).resolve("name")) ? 1 : 0;
+    };
+  }
+
+  /**
+   * Content is synced: what an OSD has lost of other writes is missing until it is written again.
+   */
+  private long change(int kind, int mount, long before) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(Long.BYTES).putLong(0, number);
+    Path name = roots.get(mount).resolve("name");
+    return switch (kind) {
+      case 0 -> {
+        contents.get(mount).write(bytes, 0);
+        contents.get(mount).force(false);
+        yield number;
+      }
+      case 1 -> before + logs.get(mount).write(bytes);
+      case 2 -> {
+        Files.setAttribute(
+            roots.get(mount).resolve("content"), "unix:mode", 0600 | (int) (before + 1) % 64);
+        yield (before + 1) % 64;
+      }
+      default -> !Files.deleteIfExists(name) && Files.exists(Files.createFile(name)) ? 1 : 0;
+    };
+  }
+
+  /** Each step has compared. */
+  @Override
+  void compare(Path through) {}
+}
