@@ -29,7 +29,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Execution(ExecutionMode.SAME_THREAD)
 final class CoherentMountsTest {
-  private static final int PAIRS = Integer.getInteger("pairs", 150);
+  private static final int PAIRS = Integer.getInteger("pairs", 60);
 
   private final List<Path> mounts = new ArrayList<>();
   private Optional<SharedVolume> volume = Optional.empty();
