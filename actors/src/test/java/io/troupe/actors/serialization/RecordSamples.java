@@ -24,6 +24,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -124,6 +125,13 @@ final class RecordSamples {
   static boolean same(Object a, Object b) {
     if (a instanceof byte[] x && b instanceof byte[] y) {
       return Arrays.equals(x, y);
+    }
+    if (a instanceof Optional<?> x && b instanceof Optional<?> y) {
+      return same(x.stream().toList(), y.stream().toList());
+    }
+    if (a instanceof List<?> x && b instanceof List<?> y) {
+      return x.size() == y.size()
+          && IntStream.range(0, x.size()).allMatch(i -> same(x.get(i), y.get(i)));
     }
     if (a instanceof Record && a.getClass() == b.getClass()) {
       for (RecordComponent c : a.getClass().getRecordComponents()) {

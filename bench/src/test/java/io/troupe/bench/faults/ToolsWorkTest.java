@@ -24,7 +24,7 @@ final class ToolsWorkTest {
   @Test
   void aDatabaseThatHasLostARowIsFound() throws Exception {
     needs("sqlite3");
-    SqliteWork work = SqliteWork.start(dir.resolve("sqlite"), Duration.ofMillis(1));
+    SqliteWork work = SqliteWork.start(List.of(dir.resolve("sqlite")), Duration.ofMillis(1));
     work.awaitProgress(SECONDS);
     work.stop();
 
@@ -44,7 +44,7 @@ final class ToolsWorkTest {
   @Test
   void aRepositoryThatHasLostItsLastCommitIsFound() throws Exception {
     needs("git");
-    GitWork work = GitWork.start(dir.resolve("git"), Duration.ofMillis(1));
+    GitWork work = GitWork.start(List.of(dir.resolve("git")), Duration.ofMillis(1));
     work.awaitProgress(SECONDS);
     work.stop();
 

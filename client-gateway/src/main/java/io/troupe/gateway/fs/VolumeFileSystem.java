@@ -11,7 +11,6 @@ import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.file.ReplicasStatus;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
-import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
@@ -50,17 +49,14 @@ import io.troupe.gateway.watch.Feeds;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
-import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -71,9 +67,6 @@ import org.slf4j.LoggerFactory;
  */
 public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(VolumeFileSystem.class);
-
-  /** What OSDs and MRCs say that could not do it; all else a rename finds out for itself. */
-  private static final Set<Errno> NOT_KEPT = EnumSet.of(Errno.EIO, Errno.ENOSPC);
 
   /** More changes than an editor makes to save a file, or a database for a transaction. */
   private static final int IN_A_ROW = 8;
@@ -90,6 +83,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private final Opener opener;
   private final AttributeCalls attributes;
   private final ContentCalls calls;
+  private final NameCalls names;
   private final ClientLocks locks;
   private final Flush flush;
   private final Holder holder;
@@ -203,6 +197,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     this.shared = new SharedContent(holder, files, attributes, flush);
     this.calls =
         new ContentCalls(files, content, flush, space, memory, attributes::clearPrivileges);
+    this.names = new NameCalls(volume, cluster, mrc, reads, changes, files, opener, calls);
     this.locks =
         new ClientLocks(
             new LocksAtMrc(volume, cluster, mrc, opener, files, flush, attributes::get),
@@ -331,24 +326,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<DirectoryPage>> readDirectory(
       long inode, long afterCookie, int maxEntries) {
-    CompletionStage<Result<DirectoryPage>> page = reads.list(inode, afterCookie, maxEntries);
-    page =
-        page.thenCompose(
-            r ->
-                r instanceof Result.Ok<DirectoryPage>(DirectoryPage p)
-                        && p.entries().isEmpty()
-                        && !p.last()
-                    ? readDirectory(inode, p.next(), maxEntries) // all of them have just gone
-                    : CompletableFuture.completedFuture(r));
-    return files.isEmpty() ? page : page.thenApply(r -> r.map(this::overlay));
-  }
-
-  private DirectoryPage overlay(DirectoryPage page) {
-    List<DirectoryEntry> entries = new ArrayList<>(page.entries().size());
-    for (DirectoryEntry e : page.entries()) {
-      entries.add(new DirectoryEntry(e.name(), e.cookie(), files.overlay(e.attributes())));
-    }
-    return new DirectoryPage(entries, page.parent(), page.last(), page.next());
+    return names.readDirectory(inode, afterCookie, maxEntries);
   }
 
   @Override
@@ -433,51 +411,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Done>> rename(
       long parent, Name name, long newParent, Name newName, RenameMode mode) {
-    if (mode.leavesWhiteout() && cluster.view().protocol() < Protocol.WHITEOUTS) {
-      return CompletableFuture.completedFuture(
-          Result.failed(Errno.EINVAL, "whiteouts need a cluster whose nodes all run this version"));
-    }
-    Memo memo = Memo.ofCall();
-    Supplier<CompletionStage<Result<Done>>> rename =
-        () ->
-            changes.rename(
-                parent, name, newParent, newName, mode, memo, () -> opener.tellCloses(parent));
-    return mode.mayReplace() && calls.mayHaveUnsynced(mrc.syncsLater())
-        ? replaced(parent, name, newParent, newName)
-            .thenCompose(
-                synced ->
-                    synced instanceof Result.Failed<Done> f && NOT_KEPT.contains(f.errno())
-                        ? CompletableFuture.completedFuture(synced)
-                        : rename.get())
-        : rename.get();
-  }
-
-  /**
-   * Before a file takes the place of another one its content is on the disks: a loss of power would
-   * else take both, since the MRC's disk may be faster. Programs that replace files so often ask
-   * for no sync, as local file systems see to it, too. Where that fails the old one stays.
-   */
-  private CompletionStage<Result<Done>> replaced(
-      long parent, Name name, long newParent, Name newName) {
-    return lookupNow(newParent, newName)
-        .thenCompose(
-            old ->
-                old instanceof Result.Ok<Attributes>
-                    ? lookupNow(parent, name)
-                    : CompletableFuture.completedFuture(old))
-        .thenCompose(
-            found ->
-                found instanceof Result.Ok<Attributes>(Attributes a) && a.isRegular()
-                    ? calls.syncWritten(new FileId(volume, a.inode()))
-                    : CompletableFuture.completedFuture(found.map(a -> Done.DONE)));
-  }
-
-  /** By the master: a relaxed read may not know yet what another client has put there. */
-  private CompletionStage<Result<Attributes>> lookupNow(long parent, Name name) {
-    return mrc.isRelaxed()
-        ? mrc.ask(
-            PartitionId.ofInode(volume, parent), r -> new VolumeCommand.Lookup(parent, name, r))
-        : reads.lookup(parent, name);
+    return names.rename(parent, name, newParent, newName, mode);
   }
 
   @Override

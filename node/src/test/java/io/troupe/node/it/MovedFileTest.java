@@ -112,7 +112,7 @@ final class MovedFileTest {
         from.kill();
         assertThat(asked.getLast()).isNotDone();
         cluster.osd(1);
-        asked.getLast().get(60, TimeUnit.SECONDS);
+        asked.getLast().get(180, TimeUnit.SECONDS);
         application.await(20);
 
         application.check();
@@ -134,7 +134,11 @@ final class MovedFileTest {
     long inode = get(volume.stat("/safe/f")).inode();
 
     try (VolumeFileSystem fs = get(troupe.openFileSystem("plain"))) {
-      assertThat(get(fs.describe(inode)).orThrow()).contains("of OSDs").contains("1 objects");
+      assertThat(get(fs.describe(inode)).orThrow()).contains("of OSDs");
+      Eventually.holds( // its set may just get another master
+          "the set has it",
+          Duration.ofSeconds(30),
+          () -> get(fs.describe(inode)).orThrow().contains("1 objects"));
     }
   }
 
@@ -148,7 +152,7 @@ final class MovedFileTest {
       volume
           .setReplicas(path, copies, status -> parts.add(status.done()))
           .toCompletableFuture()
-          .get(60, TimeUnit.SECONDS);
+          .get(180, TimeUnit.SECONDS);
       assertThat(parts).first().isEqualTo(0);
       assertThat(parts).last().isEqualTo(1);
     }

@@ -63,13 +63,17 @@ final class UpTest {
     Path tree = SampleTree.make(dir.resolve("tree"), 200, 8);
 
     try (TroupeProcess p = up()) {
-      Shell.run(dir, "cp -a tree mnt/tree");
+      Shell.run(dir, "cp -a tree mnt/tree && mkdir mnt/last");
+      for (int i = 0; i < 100; i++) { // the last of which no MRC has
+        Files.writeString(mount.resolve("last/" + i), i + "\n");
+      }
       p.kill();
     }
     // The stale mount of the killed process must not be in the way.
     try (TroupeProcess p = up()) {
       SampleTree.assertSame(tree, mount.resolve("tree"));
-      Shell.run(mount, "rm -r tree && [ -z \"$(ls -A)\" ]");
+      assertThat(Shell.run(mount, "cat last/* | sort -n")).isEqualTo(Shell.run(dir, "seq 0 99"));
+      Shell.run(mount, "rm -r tree last && [ -z \"$(ls -A)\" ]");
       p.terminate();
     }
   }

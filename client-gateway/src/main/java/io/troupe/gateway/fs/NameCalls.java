@@ -1,0 +1,116 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.DirectoryEntry;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.backlog.ChangeCalls;
+import io.troupe.gateway.backlog.HeldReads;
+import io.troupe.gateway.opens.Handles;
+import io.troupe.gateway.opens.Opener;
+import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.succession.Memo;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+
+/**
+ * Listings and renames, with what open and unsynced files add to them: see {@link InodeFileSystem}.
+ */
+record NameCalls(
+    VolumeId volume,
+    ClusterPort cluster,
+    Mrc mrc,
+    HeldReads reads,
+    ChangeCalls changes,
+    Handles files,
+    Opener opener,
+    ContentCalls calls) {
+  /** What OSDs and MRCs say that could not do it; all else a rename finds out for itself. */
+  private static final Set<Errno> NOT_KEPT = EnumSet.of(Errno.EIO, Errno.ENOSPC);
+
+  CompletionStage<Result<DirectoryPage>> readDirectory(
+      long inode, long afterCookie, int maxEntries) {
+    CompletionStage<Result<DirectoryPage>> page = reads.list(inode, afterCookie, maxEntries);
+    page =
+        page.thenCompose(
+            r ->
+                r instanceof Result.Ok<DirectoryPage>(DirectoryPage p)
+                        && p.entries().isEmpty()
+                        && !p.last()
+                    ? readDirectory(inode, p.next(), maxEntries) // all of them have just gone
+                    : CompletableFuture.completedFuture(r));
+    return files.isEmpty() ? page : page.thenApply(r -> r.map(this::overlay));
+  }
+
+  private DirectoryPage overlay(DirectoryPage page) {
+    List<DirectoryEntry> entries = new ArrayList<>(page.entries().size());
+    for (DirectoryEntry e : page.entries()) {
+      entries.add(new DirectoryEntry(e.name(), e.cookie(), files.overlay(e.attributes())));
+    }
+    return new DirectoryPage(entries, page.parent(), page.last(), page.next());
+  }
+
+  CompletionStage<Result<Done>> rename(
+      long parent, Name name, long newParent, Name newName, RenameMode mode) {
+    if (mode.leavesWhiteout() && cluster.view().protocol() < Protocol.WHITEOUTS) {
+      return CompletableFuture.completedFuture(
+          Result.failed(Errno.EINVAL, "whiteouts need a cluster whose nodes all run this version"));
+    }
+    Memo memo = Memo.ofCall();
+    Supplier<CompletionStage<Result<Done>>> rename =
+        () ->
+            changes.rename(
+                parent, name, newParent, newName, mode, memo, () -> opener.tellCloses(parent));
+    return mode.mayReplace() && calls.mayHaveUnsynced(mrc.syncsLater())
+        ? replaced(parent, name, newParent, newName)
+            .thenCompose(
+                synced ->
+                    synced instanceof Result.Failed<Done> f && NOT_KEPT.contains(f.errno())
+                        ? CompletableFuture.completedFuture(synced)
+                        : rename.get())
+        : rename.get();
+  }
+
+  /**
+   * Before a file takes the place of another one its content is on the disks: a loss of power would
+   * else take both, since the MRC's disk may be faster. Programs that replace files so often ask
+   * for no sync, as local file systems see to it, too. Where that fails the old one stays.
+   */
+  private CompletionStage<Result<Done>> replaced(
+      long parent, Name name, long newParent, Name newName) {
+    return lookupNow(newParent, newName)
+        .thenCompose(
+            old ->
+                old instanceof Result.Ok<Attributes>
+                    ? lookupNow(parent, name)
+                    : CompletableFuture.completedFuture(old))
+        .thenCompose(
+            found ->
+                found instanceof Result.Ok<Attributes>(Attributes a) && a.isRegular()
+                    ? calls.syncWritten(new FileId(volume, a.inode()))
+                    : CompletableFuture.completedFuture(found.map(a -> Done.DONE)));
+  }
+
+  /** By the master: a relaxed read may not know yet what another client has put there. */
+  private CompletionStage<Result<Attributes>> lookupNow(long parent, Name name) {
+    return mrc.isRelaxed()
+        ? mrc.ask(
+            PartitionId.ofInode(volume, parent), r -> new VolumeCommand.Lookup(parent, name, r))
+        : reads.lookup(parent, name);
+  }
+}
