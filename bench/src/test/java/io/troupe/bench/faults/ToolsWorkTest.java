@@ -24,7 +24,8 @@ final class ToolsWorkTest {
   @Test
   void aDatabaseThatHasLostARowIsFound() throws Exception {
     needs("sqlite3");
-    SqliteWork work = SqliteWork.start(List.of(dir.resolve("sqlite")), Duration.ofMillis(1));
+    SqliteWork work =
+        SqliteWork.start(List.of(dir.resolve("sqlite")), Duration.ofMillis(1)).getFirst();
     work.awaitProgress(SECONDS);
     work.stop();
 
