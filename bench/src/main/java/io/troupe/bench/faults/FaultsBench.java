@@ -135,6 +135,7 @@ public final class FaultsBench implements Callable<Integer> {
     applications.addAll(SqliteWork.start(inEach(cluster, "sqlite"), thinks));
     applications.add(GitWork.start(inEach(cluster, "git").reversed(), thinks));
     applications.add(SharedWork.start(inEach(cluster, "shared"), Duration.ofMillis(think)));
+    applications.add(BurstWork.start(inEach(cluster, "bursts"), Duration.ofMillis(think)));
     Dice dice = new Dice(random, away);
     for (int round = 1; round <= rounds && System.nanoTime() - end < 0; round++) {
       TimeUnit.SECONDS.sleep(between);

@@ -65,6 +65,10 @@ public final class ClientLocks {
 
   private final LockPort port;
   private final Timer timer;
+
+  /** Each MRC that takes over waits anew for what clients have: patience begins anew with it. */
+  private long begunAnewNanos;
+
   private final AtomicLong numbers = new AtomicLong();
 
   // Under the lock of this.
@@ -86,6 +90,7 @@ public final class ClientLocks {
   public ClientLocks(LockPort port, Timer timer) {
     this.port = port;
     this.timer = timer;
+    this.begunAnewNanos = timer.nanos();
   }
 
   private void granted(Waiter w) {
@@ -333,7 +338,11 @@ public final class ClientLocks {
           if (!isSettled) {
             goesOn[0] = false;
             long now = timer.nanos();
-            file.giveUp(w -> !w.waits() && now - w.since() > PATIENCE_NANOS)
+            file.giveUp(
+                    w ->
+                        !w.waits()
+                            && now - w.since() > PATIENCE_NANOS
+                            && now - begunAnewNanos > PATIENCE_NANOS)
                 .forEach(w -> refused(w, Errno.ENOLCK));
             file.leave(w -> now - w.since() > PATIENCE_NANOS).forEach(this::granted);
             pause[0] = file.pause();
@@ -381,6 +390,7 @@ public final class ClientLocks {
   public void tellAll() {
     List<Long> all;
     synchronized (this) {
+      begunAnewNanos = timer.nanos();
       shared.values().forEach(SharedFile::tellAnew);
       all = List.copyOf(shared.keySet());
     }

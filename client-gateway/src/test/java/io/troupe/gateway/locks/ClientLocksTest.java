@@ -11,6 +11,7 @@ import io.troupe.actors.locks.LockWish;
 import io.troupe.actors.locks.LocksTold;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.fs.SimTimer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -119,6 +120,23 @@ final class ClientLocksTest {
     assertThat(volume.told.getLast().held()).containsExactly(lock(0, 9));
     volume.givesAll();
     assertThat(unlocked).isCompletedWithValue(Result.ok(Done.DONE));
+  }
+
+  @Test
+  void whoDoesNotWantToWaitDoesWhileOneMrcAfterTheOtherTakesOver() {
+    CompletionStage<Result<Boolean>> answer = locks.lock(FILE, lock(0, 9), false, ++requests);
+
+    for (int begins = 0; begins < 5; begins++) {
+      locks.tellAll();
+      sim.pass(Duration.ofSeconds(12));
+      volume.answers(Result.ok(LocksTold.UNSETTLED));
+      sim.run();
+    }
+    assertThat(answer).isNotCompleted();
+    sim.pass(Duration.ofSeconds(30));
+    volume.answers(Result.ok(LocksTold.UNSETTLED));
+
+    assertThat(answer).isCompletedWithValue(Result.failed(Errno.ENOLCK));
   }
 
   @Test

@@ -1,0 +1,84 @@
+package io.troupe.bench.faults;
+
+import io.troupe.bench.report.WrongResult;
+import java.io.IOException;
+import java.nio.file.DirectoryStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Makes, renames and removes many files in a row without a sync, so that its mount defers that, and
+ * looks at once through the other mount.
+ */
+final class BurstWork extends Application {
+  private static final int FILES = 12;
+
+  private final Path elsewhere;
+  private int number;
+
+  private BurstWork(List<Path> roots, Duration thinks) {
+    super(roots.getFirst(), thinks);
+    this.elsewhere = roots.getLast();
+  }
+
+  /**
+   * Begins to work in a new directory.
+   *
+   * @param roots as each of two mounts has it
+   */
+  static BurstWork start(List<Path> roots, Duration thinks) throws IOException {
+    Files.createDirectory(roots.getFirst());
+    BurstWork work = new BurstWork(roots, thinks);
+    work.begin();
+    return work;
+  }
+
+  @Override
+  boolean isQuick() {
+    return false;
+  }
+
+  @Override
+  void reopen() {}
+
+  @Override
+  void step() {
+    String name = "burst" + ++number;
+    attempt(name, () -> burst(name), () -> {}, () -> {});
+  }
+
+  private void burst(String name) throws IOException {
+    Path here = Files.createDirectory(root.resolve(name));
+    Map<String, Long> made = new TreeMap<>();
+    for (int i = 0; i < FILES; i++) {
+      Path file = Files.write(here.resolve("new"), new byte[i % 4], StandardOpenOption.CREATE_NEW);
+      Files.createLink(here.resolve("link"), file);
+      Files.move(here.resolve("link"), here.resolve("f" + i), StandardCopyOption.ATOMIC_MOVE);
+      Files.delete(file);
+      made.put("f" + i, i % 4L);
+    }
+    Map<String, Long> seen = new TreeMap<>();
+    try (DirectoryStream<Path> all = Files.newDirectoryStream(elsewhere.resolve(name))) {
+      for (Path file : all) {
+        seen.put(String.valueOf(file.getFileName()), Files.size(file));
+      }
+    }
+    if (!seen.equals(made)) {
+      throw new WrongResult(elsewhere + " shows " + seen + " of " + name + ", not " + made);
+    }
+    for (String file : made.keySet()) {
+      Files.delete(elsewhere.resolve(name).resolve(file));
+    }
+    Files.delete(here);
+  }
+
+  /** Each step has compared. */
+  @Override
+  void compare(Path through) {}
+}
