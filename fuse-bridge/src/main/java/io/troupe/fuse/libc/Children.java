@@ -11,6 +11,7 @@ import java.lang.invoke.MethodHandle;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /** Starts a program with descriptors of this process, which the class library cannot. */
@@ -19,6 +20,12 @@ public final class Children {
   private static final int MFD_CLOEXEC = 1;
   private static final int CLONE_FILES = 0x400;
   private static final int SIGKILL = 9;
+
+  private static final Path OPEN = Path.of("/proc/self/fd");
+
+  /** Also where an upgrade has replaced them. */
+  private static final Pattern CLASSES =
+      Pattern.compile(".*(/lib/modules|\\.jar)( \\(deleted\\))?");
 
   /** So many more may be opened while the others are looked at. */
   private static final int MORE = 64;
@@ -96,21 +103,34 @@ public final class Children {
   }
 
   private static int behindOpenOnes() throws IOException {
-    try (Stream<Path> open = Files.list(Path.of("/proc/self/fd"))) {
-      return open.mapToInt(p -> Integer.parseInt(String.valueOf(p.getFileName()))).max().orElse(0)
-          + MORE;
+    return open().stream().mapToInt(fd -> fd).max().orElse(0) + MORE;
+  }
+
+  private static List<Integer> open() throws IOException {
+    try (Stream<Path> open = Files.list(OPEN)) {
+      return open.map(p -> Integer.valueOf(String.valueOf(p.getFileName()))).toList();
+    }
+  }
+
+  /** The JVM reads classes on whichever thread needs them first, and crashes where it cannot. */
+  private static boolean hasClasses(int fd) {
+    try {
+      Path file = Files.readSymbolicLink(OPEN.resolve(Integer.toString(fd)));
+      return CLASSES.matcher(file.toString()).matches();
+    } catch (IOException e) {
+      return false; // it was closed meanwhile
     }
   }
 
   /**
-   * The calling thread has that descriptor for itself from now on, and no other: it is closed when
-   * the thread ends, whatever becomes of the others. The thread can open no file and load no class
-   * any more.
+   * The calling thread has that descriptor for itself from now on: it is closed when the thread
+   * ends, whatever becomes of the others. Of these it keeps only what classes are read from.
    *
    * @return false where it stays one of the process
    */
   public static boolean keepAlone(int fd) throws IOException {
     int end = behindOpenOnes();
+    List<Integer> classes = open().stream().filter(Children::hasClasses).toList();
     try {
       if ((int) UNSHARE.invokeExact(CLONE_FILES) != 0) {
         return false;
@@ -119,7 +139,7 @@ public final class Children {
       throw Symbols.unexpected(t);
     }
     for (int other = 3; other < end; other++) {
-      if (other != fd) {
+      if (other != fd && !classes.contains(other)) {
         Descriptors.close(other);
       }
     }

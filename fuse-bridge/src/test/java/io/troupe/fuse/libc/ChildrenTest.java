@@ -1,0 +1,47 @@
+package io.troupe.fuse.libc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class ChildrenTest {
+  @Test
+  void aThreadThatKeepsADescriptorAloneLetsOthersGoAndStillLoadsClasses() throws Exception {
+    int kept = Children.memory("kept");
+    int other = Children.memory("other");
+    FutureTask<List<Boolean>> alone =
+        new FutureTask<>(
+            () -> {
+              if (!Children.keepAlone(kept)) {
+                return List.of();
+              }
+              List<Boolean> open = List.of(isOpen(kept), isOpen(other));
+              // Nothing else here needs these: one of the JDK's image, one of a jar.
+              Class.forName("java.util.concurrent.Exchanger");
+              Class.forName("org.assertj.core.api.AtomicStampedReferenceAssert");
+              return open;
+            });
+
+    Thread.ofPlatform().start(alone);
+    try {
+      List<Boolean> open = alone.get(1, TimeUnit.MINUTES);
+
+      assumeTrue(!open.isEmpty(), "unshare(2) is not allowed here");
+      assertThat(open).containsExactly(true, false);
+      assertThat(isOpen(other)).isTrue();
+    } finally {
+      Descriptors.close(kept);
+      Descriptors.close(other);
+    }
+  }
+
+  private static boolean isOpen(int fd) {
+    return Files.isSymbolicLink(Path.of("/proc/thread-self/fd/" + fd));
+  }
+}
