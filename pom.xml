@@ -47,6 +47,7 @@
     <!-- Pekko 1.7 itself asks for Agrona 1.22; Aeron 1.51 needs 2.4, and mixing them ends the ActorSystem at start. -->
     <agrona.version>2.4.1</agrona.version>
     <kryo.version>5.6.2</kryo.version>
+    <bouncycastle.version>1.87</bouncycastle.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.17</slf4j.version>
     <logback.version>1.5.21</logback.version>
@@ -119,6 +120,13 @@
         <groupId>com.esotericsoftware.kryo</groupId>
         <artifactId>kryo5</artifactId>
         <version>${kryo.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.bouncycastle</groupId>
+        <artifactId>bc-jdk18on-bom</artifactId>
+        <version>${bouncycastle.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

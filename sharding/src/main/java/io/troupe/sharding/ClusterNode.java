@@ -3,8 +3,10 @@ package io.troupe.sharding;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Role;
+import io.troupe.actors.security.Security;
 import io.troupe.sharding.directory.DirectoryReplicas;
 import io.troupe.sharding.joining.Joining;
+import io.troupe.sharding.security.Artery;
 import java.io.IOException;
 import java.net.DatagramSocket;
 import java.net.InetSocketAddress;
@@ -64,6 +66,13 @@ public final class ClusterNode {
   public static ActorSystem<SpawnProtocol.Command> start(
       ClusterSettings s, Duration limit, Consumer<ActorSystem<?>> first)
       throws InterruptedException {
+    return start(s, Security.NONE, limit, first);
+  }
+
+  /** The same of a node that has a key. */
+  public static ActorSystem<SpawnProtocol.Command> start(
+      ClusterSettings s, Security security, Duration limit, Consumer<ActorSystem<?>> first)
+      throws InterruptedException {
     List<String> roles = new ArrayList<>(s.roles().stream().map(Role::label).toList());
     roles.add(ShardOwners.nodeRole(s.node()));
     int replicas = DirectoryReplicas.of(s.config());
@@ -84,7 +93,7 @@ public final class ClusterNode {
             .withFallback(s.config());
     s.seeds().forEach(ClusterNode::address);
     ActorSystem<SpawnProtocol.Command> system =
-        ActorSystem.create(SpawnProtocol.create(), SYSTEM, config);
+        ActorSystem.create(SpawnProtocol.create(), SYSTEM, Artery.setup(config, security));
     boolean joined = false;
     try {
       first.accept(system);

@@ -24,6 +24,7 @@ import java.util.Optional;
  *     do, or none is left
  * @param loadMibPerSecond what an OSD has lately read from its disk and written to it; 0 where it
  *     does not say
+ * @param officePort of its host, where it renews keys; 0: nowhere
  */
 public record ServiceRecord(
     NodeId node,
@@ -39,12 +40,47 @@ public record ServiceRecord(
     @Added int damagedObjects,
     @Added int requestPort,
     @Added Optional<String> stays,
-    @Added int loadMibPerSecond) {
+    @Added int loadMibPerSecond,
+    @Added int officePort) {
   /** Of its space; who has less free takes a place in a set only where no other can. */
   private static final int PART_FREE = 10;
 
   public ServiceRecord {
     roles = List.copyOf(roles);
+  }
+
+  /** One that issues no keys. */
+  public ServiceRecord(
+      NodeId node,
+      List<Role> roles,
+      String address,
+      Optional<StreamEndpoint> stream,
+      long capacityBytes,
+      long freeBytes,
+      Optional<Build> build,
+      String zone,
+      Optional<Long> onlyHere,
+      Optional<Long> filesOnlyHere,
+      int damagedObjects,
+      int requestPort,
+      Optional<String> stays,
+      int loadMibPerSecond) {
+    this(
+        node,
+        roles,
+        address,
+        stream,
+        capacityBytes,
+        freeBytes,
+        build,
+        zone,
+        onlyHere,
+        filesOnlyHere,
+        damagedObjects,
+        requestPort,
+        stays,
+        loadMibPerSecond,
+        0);
   }
 
   /** One that has nothing to do. */

@@ -80,7 +80,12 @@ final class Assembly implements FragmentHandler {
   public void onFragment(DirectBuffer buffer, int offset, int length, Header header) {
     boolean begins = (header.flags() & FrameDescriptor.BEGIN_FRAG_FLAG) != 0;
     boolean ends = (header.flags() & FrameDescriptor.END_FRAG_FLAG) != 0;
-    int session = header.sessionId();
+    take(buffer, offset, length, header.sessionId(), begins, ends);
+  }
+
+  /** A part of a message, whichever way it has come. */
+  void take(
+      DirectBuffer buffer, int offset, int length, int session, boolean begins, boolean ends) {
     Partial p = partials.remove(session);
     int at = offset;
     if (begins) {
@@ -117,6 +122,16 @@ final class Assembly implements FragmentHandler {
         partials.put(session, p);
       }
     }
+  }
+
+  /** Something came that is not whole enough to be taken yet, and more follows at once. */
+  void sawPart() {
+    traffic++;
+  }
+
+  /** Nothing more of that session can be read. */
+  void broken(int session, String why) {
+    target.broken(session, why);
   }
 
   private Optional<Partial> begin(DirectBuffer buffer, int offset, int length, int session) {

@@ -5,6 +5,8 @@ import io.aeron.ExclusivePublication;
 import io.aeron.Subscription;
 import io.aeron.exceptions.AeronException;
 import io.troupe.actors.directory.StreamEndpoint;
+import io.troupe.actors.security.Security;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -37,6 +39,7 @@ final class Connection implements OsdLink {
   private final PollerIdle poller;
   private final Conversation conversation;
   private final Assembly assembly;
+  private final Security security;
   private final int replyStream =
       ThreadLocalRandom.current().nextInt(Frame.FIRST_REPLY_STREAM, Integer.MAX_VALUE);
 
@@ -54,6 +57,10 @@ final class Connection implements OsdLink {
   private long publicationId;
   private @Nullable Subscription replies;
   private @Nullable FrameSink requests;
+
+  /** Which {@link #requests} is, where the stream is encrypted. */
+  private @Nullable Tunnel tunnel;
+
   private Wakeups.@Nullable Bell bell;
   private long tickedNanos = System.nanoTime();
   private long seenAliveNanos = tickedNanos;
@@ -73,6 +80,7 @@ final class Connection implements OsdLink {
     this.osd = osd;
     this.routing = routing;
     this.poller = poller;
+    this.security = settings.security();
     this.conversation =
         new Conversation(
             new Conversation.Identity(
@@ -136,7 +144,7 @@ final class Connection implements OsdLink {
             case REGISTERING -> greet(now);
             case SPEAKING -> exchange(now);
           };
-    } catch (AeronException e) {
+    } catch (AeronException | IOException e) {
       lose(e.getMessage() == null ? e.toString() : e.getMessage());
       return 1;
     }
@@ -183,7 +191,7 @@ final class Connection implements OsdLink {
     return new Wakeups.Key(r.client().aeron().context().aeronDirectoryName(), replyStream);
   }
 
-  private long greet(long now) {
+  private long greet(long now) throws IOException {
     Route r = route;
     Wakeups.Bell server = bell;
     if (r == null || server == null) {
@@ -195,7 +203,16 @@ final class Connection implements OsdLink {
     }
     if (requests == null) {
       ExclusivePublication p = aeron.getExclusivePublication(publicationId);
-      requests = p == null ? null : new Sender(p, server, () -> {});
+      if (p != null) {
+        Sender sender = new Sender(p, server, () -> {});
+        requests = sender;
+        if (!r.sameHost() && security.mode().speaksTls()) {
+          tunnel =
+              Tunnel.connect(
+                  security, new Tunnel.Opening(r.replies(), replyStream), sender, assembly);
+          requests = tunnel;
+        }
+      }
     }
     if (replies == null || requests == null) {
       return 0;
@@ -210,12 +227,18 @@ final class Connection implements OsdLink {
     if (in == null) {
       return 0;
     }
-    if (in.poll(assembly, FRAGMENTS_AT_ONCE) > 0) {
+    Tunnel through = tunnel;
+    if (in.poll(through == null ? assembly : through, FRAGMENTS_AT_ONCE) > 0) {
       conversation.heard(now);
       if (route != null && !route.sameHost()) {
         // The OSD waits to hear that there is room again.
         Wakeups.wake(route.listener());
       }
+    }
+    if (through != null && through.isOver()) {
+      lose("its TLS has ended");
+    } else if (through != null) {
+      var unused = through.flush();
     }
     conversation.speak(now);
     if (conversation.isOpen() && in.hasNoImages()) {

@@ -4,10 +4,13 @@ import io.aeron.driver.MediaDriver;
 import io.aeron.driver.ThreadingMode;
 import io.aeron.driver.media.ReceiveChannelEndpoint;
 import io.aeron.driver.media.SendChannelEndpoint;
+import io.troupe.actors.security.Mode;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -123,6 +126,9 @@ final class Drivers {
     try {
       MediaDriver driver = MediaDriver.launchEmbedded(context(settings, directory, idle));
       try {
+        if (settings.security().mode() != Mode.NONE) {
+          keepToOwner(directory);
+        }
         return new Driver(driver, settings, remotePeers, idle);
       } catch (RuntimeException | Error e) {
         CloseHelper.quietClose(driver);
@@ -132,6 +138,15 @@ final class Drivers {
       idle.close();
       IoUtil.delete(directory.toFile(), true);
       throw e;
+    }
+  }
+
+  /** What goes through shared memory is not encrypted. Other users come as other hosts do. */
+  private static void keepToOwner(Path directory) {
+    try {
+      Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot keep others out of " + directory, e);
     }
   }
 

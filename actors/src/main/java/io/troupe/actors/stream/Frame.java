@@ -428,6 +428,13 @@ record Frame(
   }
 
   /**
+   * With its payload, of a frame that begins there; as much as there is, where that is no header.
+   */
+  static int length(DirectBuffer in, int available) {
+    return available < BYTES ? available : BYTES + Math.clamp(in.getInt(72, LE), 0, MAX_PAYLOAD);
+  }
+
+  /**
    * Reads a header.
    *
    * @throws IllegalArgumentException naming the flaw of what is no frame of this version

@@ -77,6 +77,8 @@ public final class ObjectStreamServer implements AutoCloseable {
   private final PollerIdle idle;
   private final Wakeups.Key wakeup;
   private final Reception reception;
+  private final Assembly fromNetwork;
+  private final Tunnels tunnels;
   private final AtomicBoolean running = new AtomicBoolean(true);
   private final Thread poller;
 
@@ -100,15 +102,17 @@ public final class ObjectStreamServer implements AutoCloseable {
     this.driver = driver;
     this.streams = Streams.open(driver.directory(), address);
     this.endpoint = new StreamEndpoint(Addresses.hostId(), driver.directory(), address);
+    this.tunnels = new Tunnels(settings, new AeronWays(), this::fromNetwork);
     this.reception =
         new Reception(
             driver.directory(),
             settings,
             Rules.ALL,
             handler,
-            new AeronWays(),
+            tunnels.back(),
             System::nanoTime,
             idle::wake);
+    this.fromNetwork = new Assembly(reception.from(false));
     this.poller = Thread.ofPlatform().name("stream-server").daemon().unstarted(this::poll);
     this.wakeup = new Wakeups.Key(driver.directory(), REQUEST_STREAM);
     if (Futex.isThere()) {
@@ -171,9 +175,12 @@ public final class ObjectStreamServer implements AutoCloseable {
 
   // ---- the polling thread
 
+  private Assembly fromNetwork() {
+    return fromNetwork;
+  }
+
   private void poll() {
     Assembly fromHost = new Assembly(reception.from(true));
-    Assembly fromNetwork = new Assembly(reception.from(false));
     long sweptNanos = System.nanoTime();
     while (running.get()) {
       try {
@@ -185,16 +192,18 @@ public final class ObjectStreamServer implements AutoCloseable {
         }
         Streams s = streams;
         s.ipc.poll(fromHost, FRAGMENTS_AT_ONCE);
-        if (s.udp.poll(fromNetwork, FRAGMENTS_AT_ONCE) > 0) {
+        if (s.udp.poll(tunnels, FRAGMENTS_AT_ONCE) > 0) {
           // Their senders wait to hear that there is room again.
           Wakeups.wake(Wakeups.Key.ofDriver(driver.directory()));
         }
-        boolean pressing = reception.attend();
+        boolean pressing = tunnels.attend();
+        pressing |= reception.attend();
         long opened = reception.open();
         if (System.nanoTime() - sweptNanos > SWEEP_NANOS) {
           sweptNanos = System.nanoTime();
           reception.sweep();
           fromHost.retain(session -> s.ipc.imageBySessionId(session) != null);
+          tunnels.retain(session -> s.udp.imageBySessionId(session) != null);
           fromNetwork.retain(session -> s.udp.imageBySessionId(session) != null);
         }
         idle.idle(fromHost.takeTraffic() + fromNetwork.takeTraffic() + opened, outlook(pressing));
@@ -211,6 +220,7 @@ public final class ObjectStreamServer implements AutoCloseable {
   private void reopen() {
     LOG.warn("event=streams-ended cause=the process stood still; they are opened anew");
     reception.close();
+    tunnels.retain(session -> false);
     streams.close();
     streams = Streams.open(driver.directory(), endpoint.udp());
   }
@@ -227,7 +237,7 @@ public final class ObjectStreamServer implements AutoCloseable {
   }
 
   /** Streams to clients, over this server's driver. */
-  private final class AeronWays implements Reception.Ways {
+  private final class AeronWays implements Tunnels.Ways {
     @Override
     public String source(Peer.Origin origin) {
       Image image = origin.sameHost() ? null : streams.udp.imageBySessionId(origin.session());
@@ -247,7 +257,7 @@ public final class ObjectStreamServer implements AutoCloseable {
     }
 
     @Override
-    public Optional<FrameSink> made(long way, String channel, int stream) {
+    public Optional<Sender> made(long way, String channel, int stream) {
       ConcurrentPublication p;
       try {
         p = streams.client.aeron().getPublication(way);
@@ -305,6 +315,7 @@ public final class ObjectStreamServer implements AutoCloseable {
       Thread.currentThread().interrupt();
     }
     reception.close();
+    tunnels.retain(session -> false);
     CloseHelper.closeAll(streams, driver);
   }
 }

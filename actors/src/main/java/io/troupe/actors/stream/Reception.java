@@ -34,7 +34,7 @@ final class Reception {
      *
      * @throws IllegalStateException naming why there will be none
      */
-    long begin(String channel, int stream);
+    long begin(Peer.Origin origin, String channel, int stream);
 
     /**
      * What was made of it; empty: not yet.
@@ -254,7 +254,7 @@ final class Reception {
     String channel = said.getFirst();
     try {
       ReplyChannel.check(channel, ways.source(origin));
-      long way = ways.begin(channel, hello.length());
+      long way = ways.begin(origin, channel, hello.length());
       long deadline = clock.getAsLong() + settings.connectTimeout().toNanos();
       openings.put(hello.connection(), new Opening(hello, channel, origin, way, deadline));
     } catch (IllegalArgumentException | IllegalStateException e) {

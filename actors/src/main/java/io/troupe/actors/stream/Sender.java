@@ -4,6 +4,7 @@ import io.aeron.DirectBufferVector;
 import io.aeron.Publication;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.util.function.LongSupplier;
 import org.agrona.concurrent.UnsafeBuffer;
 
 /** Puts frames into a publication, from any thread if the publication allows that. */
@@ -41,8 +42,27 @@ final class Sender implements FrameSink {
   public Sent trySend(Frame frame, MemorySegment payload) {
     Vectors v = VECTORS.get();
     frame.encode(v.header);
+    return send(() -> offer(v, payload));
+  }
+
+  /** Sends bytes of the heap as a message, and leaves their position alone. */
+  Sent trySend(ByteBuffer bytes) {
+    UnsafeBuffer message = VECTORS.get().payload;
+    message.wrap(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
+    return send(() -> publication.offer(message));
+  }
+
+  /** What would become of so many bytes now. */
+  Sent room(long bytes) {
+    if (!publication.isConnected()) {
+      return Sent.GONE;
+    }
+    return publication.availableWindow() >= bytes ? Sent.DONE : Sent.FULL;
+  }
+
+  private Sent send(LongSupplier offer) {
     for (int i = 0; i < ROTATIONS; i++) {
-      long position = offer(v, payload);
+      long position = offer.getAsLong();
       if (position >= 0) {
         listener.ring();
         return Sent.DONE;

@@ -1,8 +1,10 @@
 package io.troupe.actors.stream;
 
 import com.typesafe.config.Config;
+import io.troupe.actors.security.Security;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
  * Of object streams.
@@ -20,6 +22,7 @@ import java.time.Duration;
  * @param maxPeers clients of an OSD; more are refused
  * @param memoryBytes for the payloads that an OSD holds, of all its clients
  * @param mtuBytes of datagrams to other hosts
+ * @param security of streams between hosts; shared memory is then for its owner alone
  */
 public record StreamSettings(
     Path directory,
@@ -33,7 +36,8 @@ public record StreamSettings(
     Duration keepIdle,
     int maxPeers,
     long memoryBytes,
-    int mtuBytes) {
+    int mtuBytes,
+    Security security) {
   /**
    * Less than the publication window, which is half a term of 16 MiB: so an offer of what the
    * window allows finds room.
@@ -70,6 +74,36 @@ public record StreamSettings(
     positive("keep-idle", keepIdle.toMillis());
   }
 
+  /** Of streams without TLS. */
+  public StreamSettings(
+      Path directory,
+      int windowBytes,
+      int windowRequests,
+      int maxQueued,
+      Duration requestTimeout,
+      Duration silence,
+      Duration connectTimeout,
+      Duration sendTimeout,
+      Duration keepIdle,
+      int maxPeers,
+      long memoryBytes,
+      int mtuBytes) {
+    this(
+        directory,
+        windowBytes,
+        windowRequests,
+        maxQueued,
+        requestTimeout,
+        silence,
+        connectTimeout,
+        sendTimeout,
+        keepIdle,
+        maxPeers,
+        memoryBytes,
+        mtuBytes,
+        Security.NONE);
+  }
+
   private static void positive(String key, long value) {
     if (value < 1) {
       throw new IllegalArgumentException("troupe.stream." + key + " must be more than 0");
@@ -81,8 +115,18 @@ public record StreamSettings(
     return silence.dividedBy(3);
   }
 
-  /** Reads {@code troupe.stream}. */
+  /** Of the process that has this ActorSystem. */
+  public static StreamSettings of(ActorSystem<?> system) {
+    return of(system.settings().config().getConfig("troupe.stream"), Security.of(system));
+  }
+
+  /** Reads {@code troupe.stream}, for streams without TLS. */
   public static StreamSettings of(Config c) {
+    return of(c, Security.NONE);
+  }
+
+  /** Reads {@code troupe.stream}. */
+  public static StreamSettings of(Config c, Security security) {
     return new StreamSettings(
         Path.of(c.getString("directory")),
         Math.toIntExact(c.getBytes("window")),
@@ -95,6 +139,7 @@ public record StreamSettings(
         c.getDuration("keep-idle"),
         c.getInt("max-peers"),
         c.getBytes("memory"),
-        Math.toIntExact(c.getBytes("mtu")));
+        Math.toIntExact(c.getBytes("mtu")),
+        security);
   }
 }

@@ -221,7 +221,7 @@ final class SimStreams {
     }
 
     @Override
-    public long begin(String channel, int stream) {
+    public long begin(Peer.Origin origin, String channel, int stream) {
       ready.put(++last, now + random.nextInt(30) * MILLI);
       return last;
     }

@@ -5,6 +5,8 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
+import io.troupe.actors.security.KeyFile;
+import io.troupe.actors.security.Security;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.ports.GatewayLink;
 import io.troupe.gateway.ports.OutsidePort;
@@ -14,6 +16,12 @@ import io.troupe.sharding.ClusterNode;
 import io.troupe.sharding.downing.Door;
 import io.troupe.sharding.joining.ClusterIds;
 import io.troupe.sharding.joining.Waiting;
+import io.troupe.sharding.security.Artery;
+import io.troupe.sharding.security.LocalNodes;
+import io.troupe.sharding.security.Offices;
+import io.troupe.sharding.security.Probe;
+import io.troupe.sharding.security.Renewal;
+import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -49,8 +57,12 @@ final class Outside implements AutoCloseable {
   /** Before others are asked, too, than the node that has answered last. */
   private static final Duration HEAD_START = Duration.ofSeconds(1);
 
+  private static final String WITHOUT_KEY =
+      "troupe client create makes one, --key or troupe.tls.key names it";
+
   private final Entrances entrances;
   private final Config config;
+  private final Security security;
   private final GatewaySettings settings;
   private final OutsidePort port;
   private final Lifeline lifeline = new Lifeline(System.nanoTime());
@@ -58,12 +70,14 @@ final class Outside implements AutoCloseable {
   /** The newest comes last. Earlier ones still have timers and requests under way for a while. */
   private final List<ActorSystem<?>> systems = new ArrayList<>();
 
+  private Optional<Renewal> renewal = Optional.empty();
   private boolean renewing;
   private boolean closed;
 
-  private Outside(Entrances entrances, Config config, GatewaySettings settings) {
+  private Outside(Entrances entrances, Config config, Security security, GatewaySettings settings) {
     this.entrances = entrances;
     this.config = config;
+    this.security = security;
     this.settings = settings;
     ActorSystem<?> first = start(entrances.inTurn(DirectoryView.EMPTY));
     systems.add(first);
@@ -80,7 +94,7 @@ final class Outside implements AutoCloseable {
    * Finds a node.
    *
    * @param addresses of nodes, with commas between them
-   * @throws FsException EIO where none of them answers within 10 s
+   * @throws FsException EIO where none of them answers within 10 s, EACCES where keys are why
    */
   static Outside connect(String addresses, Config config, GatewaySettings settings) {
     Entrances entrances = new Entrances(addresses);
@@ -89,15 +103,17 @@ final class Outside implements AutoCloseable {
       throw new FsException(
           Errno.EIO, "no node answers at " + entrances.told() + ": the name has no address");
     }
-    Outside outside = new Outside(entrances, config, settings);
+    Config keyed = LocalNodes.complete(config, entrances.inTurn(DirectoryView.EMPTY));
+    Outside outside = new Outside(entrances, keyed, security(keyed), settings);
     boolean connected = false;
     try {
       // The node that serves the directory may die with the question; another one follows soon.
       FirstAnswer.await(outside.port::refresh, HEAD_START, CONNECT_LIMIT);
+      outside.keepKeyFresh();
       connected = true;
       return outside;
     } catch (ExecutionException | TimeoutException e) {
-      throw new FsException(Errno.EIO, "no node answers at " + entrances.told() + outside.whyNot());
+      throw outside.notConnected();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new FsException(Errno.EINTR, "interrupted while connecting to " + addresses);
@@ -106,6 +122,37 @@ final class Outside implements AutoCloseable {
         outside.system().terminate();
       }
     }
+  }
+
+  private static Security security(Config config) {
+    try {
+      return LocalNodes.security(config);
+    } catch (IOException e) {
+      throw new FsException(Errno.EACCES, String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** That of a node on this machine is that node's to renew. */
+  private synchronized void keepKeyFresh() {
+    renewal =
+        KeyFile.of(config)
+            .filter(file -> security.key().isPresent())
+            .map(
+                file ->
+                    Renewal.start(
+                        security,
+                        file,
+                        holder ->
+                            holder.isClient()
+                                ? Offices.renew(port.view(), security)
+                                : Optional.empty()));
+  }
+
+  private FsException notConnected() {
+    return Probe.whyRefused(entrances.last(), security, WITHOUT_KEY)
+        .map(why -> new FsException(Errno.EACCES, why))
+        .orElseGet(
+            () -> new FsException(Errno.EIO, "no node answers at " + entrances.told() + whyNot()));
   }
 
   OutsidePort port() {
@@ -138,7 +185,8 @@ final class Outside implements AutoCloseable {
                     0))
             .withFallback(config);
     ActorSystem<SpawnProtocol.Command> system =
-        ActorSystem.create(SpawnProtocol.create(), ClusterNode.SYSTEM, outside);
+        ActorSystem.create(
+            SpawnProtocol.create(), ClusterNode.SYSTEM, Artery.setup(outside, security));
     ActorRef<ThisActorSystemQuarantinedEvent> listener =
         system.systemActorOf(
             Behaviors.receiveMessage(
@@ -311,12 +359,15 @@ final class Outside implements AutoCloseable {
   @Override
   public void close() {
     List<ActorSystem<?>> all;
+    Optional<Renewal> key;
     synchronized (this) {
+      key = renewal;
       closed = true;
       port.close();
       all = List.copyOf(systems);
     }
     all.forEach(ActorSystem::terminate);
+    key.ifPresent(Renewal::close);
     for (ActorSystem<?> system : all) {
       try {
         system.getWhenTerminated().toCompletableFuture().get(10, TimeUnit.SECONDS);

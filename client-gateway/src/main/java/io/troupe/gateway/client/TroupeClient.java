@@ -105,8 +105,7 @@ public final class TroupeClient implements AutoCloseable {
     this.outside = outside;
     this.cluster = cluster;
     this.reportInterval = settings.reportInterval();
-    this.streams =
-        ObjectStreamClient.startBesideServers(StreamSettings.of(config.getConfig("troupe.stream")));
+    this.streams = ObjectStreamClient.startBesideServers(StreamSettings.of(system.get()));
     Timer timer = Timer.of(system);
     Retry withMrcs =
         new Retry(timer, settings.metadataTimeout(), settings.metadataTimeout(), settings.isHard());

@@ -6,6 +6,7 @@ import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.security.Security;
 import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.gateway.relay.DirectAnswer;
 import io.troupe.gateway.relay.DirectRequests;
@@ -183,6 +184,7 @@ final class DirectLinks implements AutoCloseable {
       RequestLink link =
           RequestLink.connect(
               new InetSocketAddress(node.host(), node.requestPort()),
+              Security.of(system),
               node.node(),
               DirectRequests.maxBytes(system.settings().config()),
               blocking);

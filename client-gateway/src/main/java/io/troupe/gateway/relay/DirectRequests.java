@@ -3,10 +3,12 @@ package io.troupe.gateway.relay;
 import com.typesafe.config.Config;
 import io.troupe.actors.ask.Asks;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.security.Security;
 import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.actors.serialization.SerializationException;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.link.RequestServer;
+import io.troupe.sharding.security.Artery;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -39,20 +41,18 @@ public final class DirectRequests implements RequestServer.Handler {
     this.serializer = KryoSerializer.of(system);
   }
 
-  /**
-   * Takes clients. Not where the cluster's connections are encrypted, since these are not: then all
-   * go by those.
-   */
+  /** Takes clients, where {@link Artery#allowsLinks}; else all go by the cluster's connections. */
   public static Optional<RequestServer> serve(
       ActorSystem<?> system, NodeId self, Entities entities, ActorRef<RelayCommand> gateway) {
     Config config = system.settings().config();
-    if (!isPossible(config)) {
+    if (!Artery.allowsLinks(system)) {
       return Optional.empty();
     }
     try {
       return Optional.of(
           RequestServer.open(
               config.getString(ARTERY + "canonical.hostname"),
+              Security.of(system),
               self,
               maxBytes(config),
               new DirectRequests(system, entities, gateway)));
@@ -60,10 +60,6 @@ public final class DirectRequests implements RequestServer.Handler {
       LOG.warn("event=no-direct-requests reason=\"{}\"", e.getMessage());
       return Optional.empty();
     }
-  }
-
-  public static boolean isPossible(Config config) {
-    return config.getString(ARTERY + "transport").equals("tcp");
   }
 
   /** Of a message, whichever way it goes. */

@@ -12,6 +12,7 @@ import io.troupe.actors.fs.VolumeUsage;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.security.Security;
 import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.relay.DirectAnswer;
@@ -63,6 +64,7 @@ final class DirectLinksTest {
     RequestServer server =
         RequestServer.open(
             "127.0.0.1",
+            Security.NONE,
             id,
             1 << 20,
             (request, limit, answer) -> {
@@ -80,7 +82,8 @@ final class DirectLinksTest {
 
   private NodeId silent(int number) throws IOException {
     NodeId id = new NodeId(new UUID(0, number));
-    RequestServer server = RequestServer.open("127.0.0.1", id, 1 << 20, (r, limit, answer) -> {});
+    RequestServer server =
+        RequestServer.open("127.0.0.1", Security.NONE, id, 1 << 20, (r, limit, answer) -> {});
     servers.add(server);
     register(id, server.port());
     return id;

@@ -18,6 +18,7 @@ import io.troupe.actors.fs.VolumeUsage;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.security.Security;
 import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
@@ -203,6 +204,7 @@ final class OutsidePortTest {
     try (RequestServer cutOff =
         RequestServer.open(
             "127.0.0.1",
+            Security.NONE,
             node,
             1 << 20,
             (request, limit, answer) -> {

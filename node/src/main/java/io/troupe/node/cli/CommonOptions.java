@@ -3,6 +3,8 @@ package io.troupe.node.cli;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.security.KeyFile;
 import io.troupe.node.config.Configuration;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
@@ -33,6 +35,13 @@ final class CommonOptions {
   Map<String, String> keys = new LinkedHashMap<>();
 
   @Option(
+      names = "--key",
+      paramLabel = "FILE",
+      scope = ScopeType.INHERIT,
+      description = "by which a closed cluster lets this process in (troupe.tls.key)")
+  @Nullable Path key;
+
+  @Option(
       names = {"-v", "--verbose"},
       scope = ScopeType.INHERIT,
       description = "log what happens inside, on standard error")
@@ -43,7 +52,12 @@ final class CommonOptions {
       level("io.troupe", Level.DEBUG);
       level(org.slf4j.Logger.ROOT_LOGGER_NAME, Level.INFO);
     }
-    return Configuration.load(Optional.ofNullable(file), keys, decided);
+    Config withKey =
+        key == null
+            ? decided
+            : ConfigFactory.parseMap(Map.of(KeyFile.KEY, key.toString()), "the command line")
+                .withFallback(decided);
+    return Configuration.load(Optional.ofNullable(file), keys, withKey);
   }
 
   private static void level(String logger, Level level) {

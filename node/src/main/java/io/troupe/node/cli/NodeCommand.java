@@ -3,6 +3,7 @@ package io.troupe.node.cli;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Role;
 import io.troupe.fuse.FuseMount;
+import io.troupe.node.keys.Token;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
 import java.io.IOException;
@@ -12,12 +13,17 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
 
 /** {@code troupe node}: one node of a cluster, in the foreground. */
 @Command(
@@ -26,22 +32,28 @@ import picocli.CommandLine.ParentCommand;
     mixinStandardHelpOptions = true)
 final class NodeCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
+  @Spec private CommandSpec spec = CommandSpec.create();
   @Mixin private final ConsistencyOption consistency = new ConsistencyOption();
 
   @Option(
       names = "--roles",
       paramLabel = "ROLE",
-      required = true,
       split = ",",
-      description = "what the node does: ${COMPLETION-CANDIDATES}")
+      description = "what the node does: ${COMPLETION-CANDIDATES}; with --join as the token says")
   private List<Role> roles = List.of();
 
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      required = true,
-      description = "what the node stores")
-  private Path data = Path.of("");
+      description = "what the node stores; with --join by default where troupe up has it")
+  private @Nullable Path data;
+
+  @Option(
+      names = "--join",
+      paramLabel = "TOKEN",
+      description =
+          "of troupe invite: fetches a key, and joins that cluster; may stay for later starts")
+  private @Nullable String join;
 
   @Option(
       names = "--seed",
@@ -65,6 +77,13 @@ final class NodeCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    Optional<Token> token = Optional.ofNullable(join).map(Token::decode);
+    if (token.isEmpty() && (roles.isEmpty() || data == null)) {
+      throw new ParameterException(spec.commandLine(), missing());
+    }
+    if (roles.isEmpty()) {
+      roles = token.orElseThrow().roles().stream().sorted().toList();
+    }
     if (!mounts.isEmpty() && !roles.contains(Role.GATEWAY)) {
       throw new CommandFailure("--mount needs role gateway");
     }
@@ -78,9 +97,10 @@ final class NodeCommand implements Callable<Integer> {
     NodeOptions options =
         new NodeOptions(
             EnumSet.copyOf(roles),
-            data,
-            seeds,
-            TroupeCommand.of(parent).load(ConfigFactory.parseMap(decided, "the command line")));
+            data == null ? UpCommand.defaultData() : data,
+            Stream.concat(seeds.stream(), token.stream().map(Token::seed)).distinct().toList(),
+            TroupeCommand.of(parent).load(ConfigFactory.parseMap(decided, "the command line")),
+            token);
     for (MountOption m : mounts) {
       FuseMount.check(m.directory());
     }
@@ -101,5 +121,12 @@ final class NodeCommand implements Callable<Integer> {
       node.awaitEnd();
     }
     return 0;
+  }
+
+  private String missing() {
+    if (roles.isEmpty() && data == null) {
+      return "Missing required options: '--roles=ROLE', '--data=DIR'";
+    }
+    return "Missing required option: " + (data == null ? "'--data=DIR'" : "'--roles=ROLE'");
   }
 }

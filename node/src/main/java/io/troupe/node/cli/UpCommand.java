@@ -78,7 +78,7 @@ final class UpCommand implements Callable<Integer> {
     return 0;
   }
 
-  private static Path defaultData() {
+  static Path defaultData() {
     String xdg = Optional.ofNullable(System.getenv("XDG_DATA_HOME")).orElse("");
     return xdg.isEmpty()
         ? Path.of(System.getProperty("user.home"), ".local", "share", "troupe")

@@ -2,6 +2,7 @@ package io.troupe.node.config;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
+import io.troupe.actors.security.Mode;
 import io.troupe.actors.stream.StreamSettings;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.fuse.FuseSettings;
@@ -26,6 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 public enum Part {
   NODE("troupe.node"),
+  SECURITY("troupe.tls"),
   LEASES("troupe.lease"),
   DIRECTORY("troupe.directory"),
   DURABILITY("troupe.mrc"),
@@ -51,6 +53,7 @@ public enum Part {
   private Object read(Config c) {
     return switch (this) {
       case NODE -> node(c);
+      case SECURITY -> Mode.of(c);
       case LEASES -> LeaseSettings.of(c.getConfig(section));
       case DIRECTORY -> List.of(DirectoryReplicas.of(c), DirectoryLimits.of(c.getConfig("troupe")));
       case DURABILITY ->

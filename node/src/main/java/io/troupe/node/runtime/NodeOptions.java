@@ -2,9 +2,11 @@ package io.troupe.node.runtime;
 
 import com.typesafe.config.Config;
 import io.troupe.actors.directory.Role;
+import io.troupe.node.keys.Token;
 import io.troupe.sharding.ClusterNode;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 
 /**
@@ -13,13 +15,20 @@ import java.util.Set;
  * @param seeds {@code host} or {@code host:port} of nodes of the cluster; empty: the node begins
  *     one
  * @param config complete and checked
+ * @param token by which it fetches a key, where it needs one
  */
-public record NodeOptions(Set<Role> roles, Path data, List<String> seeds, Config config) {
+public record NodeOptions(
+    Set<Role> roles, Path data, List<String> seeds, Config config, Optional<Token> token) {
   public NodeOptions {
     roles = Set.copyOf(roles);
     seeds = seeds.stream().map(ClusterNode::hostPort).toList();
     if (roles.isEmpty()) {
       throw new IllegalArgumentException("a node needs at least one role");
     }
+  }
+
+  /** Of one that was not invited. */
+  public NodeOptions(Set<Role> roles, Path data, List<String> seeds, Config config) {
+    this(roles, data, seeds, config, Optional.empty());
   }
 }

@@ -87,6 +87,7 @@ public final class NodeRuntime implements AutoCloseable {
   private static final Duration FOREVER = Duration.ofDays(10_000);
 
   private final DataDirectory data;
+  private final NodeKeys keys;
   private final NodeOptions options;
   private final ActorSystem<SpawnProtocol.Command> system;
   private final Entities entities;
@@ -101,6 +102,7 @@ public final class NodeRuntime implements AutoCloseable {
 
   private NodeRuntime(
       DataDirectory data,
+      NodeKeys keys,
       NodeOptions options,
       ActorSystem<SpawnProtocol.Command> system,
       Entities entities,
@@ -114,6 +116,7 @@ public final class NodeRuntime implements AutoCloseable {
     this.entities = entities;
     this.groups = groups;
     this.data = data;
+    this.keys = keys;
     this.options = options;
     this.system = system;
     this.osd = osd;
@@ -154,25 +157,53 @@ public final class NodeRuntime implements AutoCloseable {
     List<String> known = peers.read();
     String host = ListenAddress.of(options.config(), options.seeds(), known);
     Config config = withStore(options.config(), data, host);
-    ActorSystem<SpawnProtocol.Command> system =
-        ClusterNode.start(
-            new ClusterSettings(
-                host,
-                config.getInt("troupe.node.port"),
-                data.node(),
-                options.roles(),
-                options.seeds(),
-                peers.places(),
-                peers,
-                config),
-            // After an outage of all the others may be started much later.
-            known.isEmpty() ? config.getDuration("troupe.node.join-timeout") : FOREVER,
-            first -> openStore(first, data, options.roles()));
+    ClusterSettings settings =
+        new ClusterSettings(
+            host,
+            config.getInt("troupe.node.port"),
+            data.node(),
+            options.roles(),
+            options.seeds(),
+            peers.places(),
+            peers,
+            config);
+    // After an outage of all the others may be started much later.
+    Duration limit = known.isEmpty() ? config.getDuration("troupe.node.join-timeout") : FOREVER;
+    NodeKeys keys = NodeKeys.of(options, data);
+    Optional<ActorSystem<SpawnProtocol.Command>> system = Optional.empty();
     try {
-      return started(options, data, config, peers, system);
+      system = Optional.of(join(settings, keys, data, limit));
+      return started(options, data, config, peers, keys, system.get());
     } catch (IOException | InterruptedException | RuntimeException e) {
-      system.terminate();
+      system.ifPresent(ActorSystem::terminate);
+      keys.close();
       throw e;
+    }
+  }
+
+  private static ActorSystem<SpawnProtocol.Command> join(
+      ClusterSettings settings, NodeKeys keys, DataDirectory data, Duration limit)
+      throws InterruptedException {
+    long begun = System.nanoTime();
+    try {
+      return ClusterNode.start(
+          settings,
+          keys.security(),
+          limit,
+          first -> {
+            openStore(first, data, settings.roles());
+            try {
+              keys.start(first);
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          });
+    } catch (IllegalStateException e) {
+      Optional<String> why =
+          System.nanoTime() - begun < limit.toNanos()
+              ? Optional.empty()
+              : keys.whyRefused(settings.seeds());
+      throw why.map(w -> new IllegalStateException("cannot join the cluster: " + w)).orElse(e);
     }
   }
 
@@ -196,6 +227,7 @@ public final class NodeRuntime implements AutoCloseable {
       DataDirectory data,
       Config config,
       Peers peers,
+      NodeKeys keys,
       ActorSystem<SpawnProtocol.Command> system)
       throws IOException, InterruptedException {
     Optional<OsdRole> osd =
@@ -230,6 +262,7 @@ public final class NodeRuntime implements AutoCloseable {
                     osd,
                     Optional.ofNullable(endpoint.get()),
                     requestPort.get(),
+                    keys.officePort(),
                     store,
                     load),
             hostings);
@@ -241,15 +274,11 @@ public final class NodeRuntime implements AutoCloseable {
       Startup.await(system, directory.takePart(all, groups));
     }
     mrc.ifPresent(m -> m.started(all, groups));
-    osd.ifPresent(
-        o -> o.started(all, groups, StreamSettings.of(config.getConfig("troupe.stream"))));
+    osd.ifPresent(o -> o.started(all, groups, StreamSettings.of(system)));
     osd.ifPresent(
         o ->
             endpoint.set(
-                o.serve(
-                    all,
-                    StreamSettings.of(config.getConfig("troupe.stream")),
-                    config.getString("troupe.node.host"))));
+                o.serve(all, StreamSettings.of(system), config.getString("troupe.node.host"))));
     RangeCopier copier = new RangeCopier(system, all);
     osd.ifPresent(o -> o.copiesBy(copier::copy));
     Optional<TroupeClient> client = Optional.empty();
@@ -278,7 +307,8 @@ public final class NodeRuntime implements AutoCloseable {
         data.node(),
         options.roles(),
         ClusterNode.addressOf(system));
-    return new NodeRuntime(data, options, system, all, groups, osd, requests, client, copier, ended)
+    return new NodeRuntime(
+            data, keys, options, system, all, groups, osd, requests, client, copier, ended)
         .withMetrics(config);
   }
 
@@ -304,7 +334,8 @@ public final class NodeRuntime implements AutoCloseable {
 
   /** What is out of range is told before anything is started. */
   private static void checkSettings(NodeOptions options) {
-    Set<Part> parts = EnumSet.of(Part.NODE, Part.LEASES, Part.DIRECTORY, Part.DURABILITY);
+    Set<Part> parts =
+        EnumSet.of(Part.NODE, Part.SECURITY, Part.LEASES, Part.DIRECTORY, Part.DURABILITY);
     for (Role role : options.roles()) {
       parts.addAll(
           switch (role) {
@@ -324,6 +355,7 @@ public final class NodeRuntime implements AutoCloseable {
       Optional<OsdRole> osd,
       Optional<StreamEndpoint> endpoint,
       int requestPort,
+      int officePort,
       StoreWatch store,
       DiskLoad load) {
     try {
@@ -351,7 +383,8 @@ public final class NodeRuntime implements AutoCloseable {
           osd.map(o -> o.found().damagedObjects()).orElse(0),
           requestPort,
           osd.flatMap(OsdRole::whyItStays),
-          osd.isPresent() ? load.mibPerSecond() : 0);
+          osd.isPresent() ? load.mibPerSecond() : 0,
+          officePort);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot tell the free space of " + data.root(), e);
     }
@@ -524,6 +557,7 @@ public final class NodeRuntime implements AutoCloseable {
     }
     client.ifPresent(TroupeClient::close);
     copier.close();
+    keys.close();
     osd.ifPresent(OsdRole::stopServing);
     requests.ifPresent(RequestServer::close); // clients ask the others from now on
     try {

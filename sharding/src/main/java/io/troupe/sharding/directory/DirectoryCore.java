@@ -375,7 +375,8 @@ final class DirectoryCore {
         && a.zone().equals(b.zone())
         && hasOnlyCopies(a) == hasOnlyCopies(b)
         && a.damagedObjects() == b.damagedObjects()
-        && a.requestPort() == b.requestPort();
+        && a.requestPort() == b.requestPort()
+        && a.officePort() == b.officePort();
   }
 
   /** Where nobody knows it may have some. */

@@ -2,11 +2,13 @@ package io.troupe.sharding.group;
 
 import com.typesafe.config.Config;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.security.Security;
 import io.troupe.actors.serialization.SerializationException;
 import io.troupe.lsm.group.GroupMessage;
 import io.troupe.lsm.replicated.LogMessage;
 import io.troupe.sharding.NodeRoutes;
 import io.troupe.sharding.link.Links;
+import io.troupe.sharding.security.Artery;
 import java.io.IOException;
 import java.io.NotSerializableException;
 import java.util.Optional;
@@ -44,10 +46,9 @@ final class GroupRoutes implements AutoCloseable {
     this.host = config.getString(ARTERY + "canonical.hostname");
     this.routes = new NodeRoutes<>(system, name);
     this.serializer = serializer(system);
-    // Links are not encrypted: nothing leaves a node that way where the cluster's connections are.
     this.links =
-        config.getString(ARTERY + "transport").equals("tcp")
-            ? open(config.getBytes(Groups.FRAME).intValue(), actor)
+        Artery.allowsLinks(system)
+            ? open(Security.of(system), config.getBytes(Groups.FRAME).intValue(), actor)
             : Optional.empty();
   }
 
@@ -60,11 +61,12 @@ final class GroupRoutes implements AutoCloseable {
     }
   }
 
-  private Optional<Links> open(int maxBytes, ActorRef<GroupsCommand> actor) {
+  private Optional<Links> open(Security security, int maxBytes, ActorRef<GroupsCommand> actor) {
     try {
       return Optional.of(
           Links.open(
               host,
+              security,
               maxBytes,
               bytes -> arrived(bytes, actor),
               System::nanoTime,

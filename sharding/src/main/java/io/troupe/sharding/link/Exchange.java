@@ -1,6 +1,7 @@
 package io.troupe.sharding.link;
 
 import io.troupe.actors.carry.CarryingThread;
+import io.troupe.actors.security.Wire;
 import java.io.IOException;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
@@ -12,6 +13,7 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.agrona.CloseHelper;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -52,6 +54,7 @@ final class Exchange implements AutoCloseable {
    */
   Exchange(
       SocketChannel channel,
+      Function<Wire.Out, Wire> wire,
       int maxMessageBytes,
       String name,
       Consumer<byte[]> receiver,
@@ -64,9 +67,9 @@ final class Exchange implements AutoCloseable {
     this.readable = Selector.open();
     channel.register(readable, SelectionKey.OP_READ);
     this.maxMessageBytes = maxMessageBytes;
-    this.frames = new Frames(maxMessageBytes);
     // A channel that is closed stays with the system while a selector has it, and wakes nobody.
-    this.writer = new LinkWriter(channel, blocking, () -> CloseHelper.quietClose(readable));
+    this.writer = new LinkWriter(channel, wire, blocking, () -> CloseHelper.quietClose(readable));
+    this.frames = new Frames(maxMessageBytes, writer.wire());
     this.receiver = receiver;
     this.ended = ended;
     this.thread = new CarryingThread(this::run, name, false);

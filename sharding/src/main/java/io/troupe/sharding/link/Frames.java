@@ -1,5 +1,6 @@
 package io.troupe.sharding.link;
 
+import io.troupe.actors.security.Wire;
 import java.io.EOFException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -13,6 +14,8 @@ final class Frames {
   private static final int USUAL_BYTES = 64 << 10;
 
   private final int maxBytes;
+  private final Wire wire;
+  private final ByteBuffer came = ByteBuffer.allocate(USUAL_BYTES);
   private ByteBuffer buffer = ByteBuffer.allocate(USUAL_BYTES);
 
   /**
@@ -20,8 +23,9 @@ final class Frames {
    *
    * @param maxBytes of one message
    */
-  Frames(int maxBytes) {
+  Frames(int maxBytes, Wire wire) {
     this.maxBytes = maxBytes;
+    this.wire = wire;
   }
 
   /** A message as it is sent, ready to be read. */
@@ -58,17 +62,25 @@ final class Frames {
    * @throws IOException for a length that no message has, too
    */
   List<byte[]> read(ReadableByteChannel from) throws IOException {
-    if (from.read(buffer) < 0) {
+    if (from.read(came.clear()) < 0) {
       throw new EOFException("the other side has closed");
     }
-    buffer.flip();
     List<byte[]> found = new ArrayList<>();
-    int missing = 0;
-    while (missing == 0) {
-      missing = next(found);
-    }
-    makeRoom(missing);
+    wire.receive(came.flip(), plain -> take(plain, found));
     return found;
+  }
+
+  private void take(ByteBuffer plain, List<byte[]> found) throws IOException {
+    while (plain.hasRemaining()) {
+      int bytes = Math.min(plain.remaining(), buffer.remaining());
+      buffer.put(plain.slice(plain.position(), bytes)).flip();
+      plain.position(plain.position() + bytes);
+      int missing = 0;
+      while (missing == 0) {
+        missing = next(found);
+      }
+      makeRoom(missing);
+    }
   }
 
   /** Takes one message out; what it gives is the size of the first that is not complete, or 0. */
@@ -91,6 +103,12 @@ final class Frames {
 
   private void makeRoom(int wanted) {
     int size = Math.max(wanted, USUAL_BYTES);
-    buffer = buffer.capacity() == size ? buffer.compact() : ByteBuffer.allocate(size).put(buffer);
+    if (buffer.capacity() != size) {
+      buffer = ByteBuffer.allocate(size).put(buffer);
+    } else if (buffer.position() > 0) {
+      buffer.compact();
+    } else { // a long message is not copied for each of its parts
+      buffer.position(buffer.limit()).limit(size);
+    }
   }
 }

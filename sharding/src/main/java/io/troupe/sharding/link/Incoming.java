@@ -1,6 +1,8 @@
 package io.troupe.sharding.link;
 
 import io.troupe.actors.carry.CarryingThread;
+import io.troupe.actors.security.Security;
+import io.troupe.actors.security.Wire;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
@@ -22,6 +24,7 @@ final class Incoming implements Listener.Taken {
 
   private final SocketChannel channel;
   private final long secret;
+  private final Wire wire;
   private final Frames frames;
   private final Consumer<byte[]> receiver;
   private final Consumer<Listener.Taken> ended;
@@ -37,13 +40,15 @@ final class Incoming implements Listener.Taken {
    */
   Incoming(
       SocketChannel channel,
+      Security security,
       long secret,
       int maxMessageBytes,
       Consumer<byte[]> receiver,
       Consumer<Listener.Taken> ended) {
     this.channel = channel;
     this.secret = secret;
-    this.frames = new Frames(maxMessageBytes);
+    this.wire = security.accepting(channel::write); // which blocks until all is written
+    this.frames = new Frames(maxMessageBytes, wire);
     this.receiver = receiver;
     this.ended = ended;
     this.thread = new CarryingThread(this::run, "link");
@@ -84,7 +89,7 @@ final class Incoming implements Listener.Taken {
       throw new IOException("somebody who was not invited");
     }
     greeted = true;
-    channel.write(ByteBuffer.wrap(new byte[] {READS}));
+    wire.send(ByteBuffer.wrap(new byte[] {READS}));
   }
 
   @Override

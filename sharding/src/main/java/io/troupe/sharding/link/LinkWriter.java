@@ -1,5 +1,8 @@
 package io.troupe.sharding.link;
 
+import io.troupe.actors.security.Security;
+import io.troupe.actors.security.Wire;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
@@ -10,6 +13,7 @@ import java.nio.channels.SocketChannel;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Function;
 import org.agrona.CloseHelper;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,6 +27,8 @@ final class LinkWriter implements AutoCloseable {
 
   private static final int CONNECT_MILLIS = 2_000;
 
+  private static final int HANDSHAKE_BYTES = 4096;
+
   /** Who takes nothing for so long is given up. */
   private static final long STALL_MILLIS = 2_000;
 
@@ -30,6 +36,7 @@ final class LinkWriter implements AutoCloseable {
   static final int MAX_WAITING_BYTES = 8 << 20;
 
   private final SocketChannel channel;
+  private final Wire wire;
   private final Executor blocking;
   private final Runnable closed;
   private final ArrayDeque<ByteBuffer> waiting = new ArrayDeque<>();
@@ -38,11 +45,14 @@ final class LinkWriter implements AutoCloseable {
   /**
    * Writes to a connection that does not block.
    *
+   * @param wire makes the one that all goes through
    * @param blocking for what may wait for the socket
    * @param closed told when it is closed, by whomever, and perhaps again
    */
-  LinkWriter(SocketChannel channel, Executor blocking, Runnable closed) {
+  LinkWriter(
+      SocketChannel channel, Function<Wire.Out, Wire> wire, Executor blocking, Runnable closed) {
     this.channel = channel;
+    this.wire = wire.apply(this::put);
     this.blocking = blocking;
     this.closed = closed;
   }
@@ -54,25 +64,43 @@ final class LinkWriter implements AutoCloseable {
    * @param greeting the first message
    * @param blocking for what may wait for the socket
    */
-  static LinkWriter connect(InetSocketAddress to, ByteBuffer greeting, Executor blocking)
+  static LinkWriter connect(
+      InetSocketAddress to, Security security, ByteBuffer greeting, Executor blocking)
       throws IOException {
     SocketChannel channel = SocketChannel.open();
     try {
       channel.socket().connect(to, CONNECT_MILLIS);
       channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
-      while (greeting.hasRemaining()) {
-        channel.write(greeting);
-      }
       channel.socket().setSoTimeout(CONNECT_MILLIS);
-      if (channel.socket().getInputStream().read() != Incoming.READS) {
-        throw new IOException("refused");
-      }
+      LinkWriter link = new LinkWriter(channel, security::connecting, blocking, () -> {});
+      link.wire.send(greeting);
+      link.awaitReader();
       channel.configureBlocking(false);
-      return new LinkWriter(channel, blocking, () -> {});
+      return link;
     } catch (IOException | RuntimeException e) {
       channel.close();
       throw e;
     }
+  }
+
+  private void awaitReader() throws IOException {
+    byte[] came = new byte[HANDSHAKE_BYTES];
+    ByteArrayOutputStream answer = new ByteArrayOutputStream();
+    while (answer.size() == 0) {
+      int bytes = channel.socket().getInputStream().read(came);
+      if (bytes < 0) {
+        throw new IOException("refused");
+      }
+      wire.receive(ByteBuffer.wrap(came, 0, bytes), plain -> answer.write(plain.get()));
+    }
+    if (answer.toByteArray()[0] != Incoming.READS) {
+      throw new IOException("refused");
+    }
+  }
+
+  /** Through which the other side is read, too. */
+  Wire wire() {
+    return wire;
   }
 
   /**
@@ -80,36 +108,34 @@ final class LinkWriter implements AutoCloseable {
    *
    * @return false where the connection is over, or takes too little: it is not sent then
    */
-  synchronized boolean send(ByteBuffer frame) {
-    if (!channel.isOpen() || waitingBytes + frame.remaining() > MAX_WAITING_BYTES) {
+  boolean send(ByteBuffer frame) {
+    if (!hasRoom(frame.remaining())) {
       return false;
     }
     try {
-      if (waiting.isEmpty()) {
-        channel.write(frame);
-      }
-    } catch (IOException e) {
+      wire.send(frame); // not under the lock of this, which it takes behind its own
+      return true;
+    } catch (IOException | RejectedExecutionException e) { // the latter where its owner closes
       LOG.debug("event=link-broken", e);
       close();
       return false;
     }
-    if (frame.hasRemaining()) {
-      waitingBytes += frame.remaining();
-      waiting.add(frame);
-      if (waiting.size() == 1) {
-        return finishesLater();
-      }
-    }
-    return true;
   }
 
-  private boolean finishesLater() {
-    try {
-      blocking.execute(this::writeWaiting);
-      return true;
-    } catch (RejectedExecutionException e) { // its owner closes
-      close();
-      return false;
+  private synchronized boolean hasRoom(int bytes) {
+    return channel.isOpen() && waitingBytes + bytes <= MAX_WAITING_BYTES;
+  }
+
+  private synchronized void put(ByteBuffer bytes) throws IOException {
+    if (waiting.isEmpty()) {
+      channel.write(bytes);
+    }
+    if (bytes.hasRemaining()) {
+      waitingBytes += bytes.remaining();
+      waiting.add(ByteBuffer.allocate(bytes.remaining()).put(bytes).flip());
+      if (waiting.size() == 1) {
+        blocking.execute(this::writeWaiting);
+      }
     }
   }
 

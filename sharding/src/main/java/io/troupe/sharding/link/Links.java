@@ -1,6 +1,7 @@
 package io.troupe.sharding.link;
 
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.security.Security;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.security.SecureRandom;
@@ -42,6 +43,7 @@ public final class Links implements AutoCloseable {
     void ask(NodeId node, boolean anew);
   }
 
+  private final Security security;
   private final Listener listener;
   private final Invitation invitation;
 
@@ -53,7 +55,12 @@ public final class Links implements AutoCloseable {
   private final Map<NodeId, Way> ways = new ConcurrentHashMap<>();
 
   private Links(
-      Listener listener, Invitation invitation, LongSupplier nanoClock, Inviting inviting) {
+      Security security,
+      Listener listener,
+      Invitation invitation,
+      LongSupplier nanoClock,
+      Inviting inviting) {
+    this.security = security;
     this.listener = listener;
     this.invitation = invitation;
     this.nanoClock = nanoClock;
@@ -69,6 +76,7 @@ public final class Links implements AutoCloseable {
    */
   public static Links open(
       String host,
+      Security security,
       int maxMessageBytes,
       Consumer<byte[]> receiver,
       LongSupplier nanoClock,
@@ -79,8 +87,10 @@ public final class Links implements AutoCloseable {
         Listener.open(
             host,
             MAX_LINKS,
-            (channel, ended) -> new Incoming(channel, secret, maxMessageBytes, receiver, ended));
-    return new Links(listener, new Invitation(listener.port(), secret), nanoClock, inviting);
+            (channel, ended) ->
+                new Incoming(channel, security, secret, maxMessageBytes, receiver, ended));
+    return new Links(
+        security, listener, new Invitation(listener.port(), secret), nanoClock, inviting);
   }
 
   /** What another node needs to have a link to this one; empty where there are enough. */
@@ -152,7 +162,8 @@ public final class Links implements AutoCloseable {
   private void connect(NodeId to, Way way, InetSocketAddress address, Invitation invitation) {
     try {
       way.opened(
-          LinkWriter.connect(address, Frames.of(Incoming.greeting(invitation.secret())), blocking));
+          LinkWriter.connect(
+              address, security, Frames.of(Incoming.greeting(invitation.secret())), blocking));
       if (ways.get(to) != way) {
         way.drop(); // which was given up meanwhile
       }

@@ -1,6 +1,7 @@
 package io.troupe.sharding.link;
 
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.security.Security;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -45,11 +46,19 @@ public final class RequestLink implements AutoCloseable {
   /** Of the first request behind the last word of the node. */
   private OptionalLong owesSince = OptionalLong.empty();
 
-  private RequestLink(SocketChannel channel, NodeId node, int maxMessageBytes, Executor blocking)
+  private RequestLink(
+      SocketChannel channel, Security security, NodeId node, int maxMessageBytes, Executor blocking)
       throws IOException {
     this.greeting = RequestServer.greeting(node);
     this.exchange =
-        new Exchange(channel, maxMessageBytes, "answers", this::received, this::ended, blocking);
+        new Exchange(
+            channel,
+            security::connecting,
+            maxMessageBytes,
+            "answers",
+            this::received,
+            this::ended,
+            blocking);
   }
 
   /**
@@ -59,14 +68,14 @@ public final class RequestLink implements AutoCloseable {
    * @throws IOException also where somebody else listens there
    */
   public static RequestLink connect(
-      InetSocketAddress to, NodeId node, int maxMessageBytes, Executor blocking)
+      InetSocketAddress to, Security security, NodeId node, int maxMessageBytes, Executor blocking)
       throws IOException {
     SocketChannel channel = SocketChannel.open();
     RequestLink link;
     try {
       channel.socket().connect(to, CONNECT_MILLIS);
       Listener.keepAlive(channel);
-      link = new RequestLink(channel, node, maxMessageBytes, blocking);
+      link = new RequestLink(channel, security, node, maxMessageBytes, blocking);
     } catch (IOException | RuntimeException e) {
       channel.close();
       throw e;

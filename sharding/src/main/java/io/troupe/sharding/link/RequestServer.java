@@ -1,6 +1,7 @@
 package io.troupe.sharding.link;
 
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.security.Security;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
@@ -46,7 +47,8 @@ public final class RequestServer implements AutoCloseable {
    * @param host address to listen on
    * @param self whom they have to mean
    */
-  public static RequestServer open(String host, NodeId self, int maxMessageBytes, Handler handler)
+  public static RequestServer open(
+      String host, Security security, NodeId self, int maxMessageBytes, Handler handler)
       throws IOException {
     ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
     return new RequestServer(
@@ -54,7 +56,8 @@ public final class RequestServer implements AutoCloseable {
             host,
             MAX_CLIENTS,
             (channel, ended) ->
-                new Client(channel, greeting(self), maxMessageBytes, handler, ended, blocking)),
+                new Client(
+                    channel, security, greeting(self), maxMessageBytes, handler, ended, blocking)),
         blocking);
   }
 
@@ -85,6 +88,7 @@ public final class RequestServer implements AutoCloseable {
 
     Client(
         SocketChannel channel,
+        Security security,
         byte[] greeting,
         int maxMessageBytes,
         Handler handler,
@@ -96,6 +100,7 @@ public final class RequestServer implements AutoCloseable {
       this.exchange =
           new Exchange(
               channel,
+              security::accepting,
               maxMessageBytes,
               "requests",
               this::received,

@@ -3,6 +3,7 @@ package io.troupe.sharding.link;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.troupe.actors.security.Wire;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.EOFException;
@@ -38,7 +39,7 @@ class FramesTest {
 
   private static List<byte[]> readAll(byte[] bytes, int atOnce) throws IOException {
     ReadableByteChannel whole = Channels.newChannel(new ByteArrayInputStream(bytes));
-    Frames frames = new Frames(MAX);
+    Frames frames = new Frames(MAX, Wire.plain(out -> {}));
     List<byte[]> found = new ArrayList<>();
     try {
       while (true) {

@@ -3,6 +3,7 @@ package io.troupe.sharding.link;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.security.Security;
 import io.troupe.testkit.Eventually;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -36,7 +37,7 @@ class LinksTest {
     final Links links;
 
     Node() throws IOException {
-      links = Links.open(HOST, MAX, arrived::add, System::nanoTime, this::ask);
+      links = Links.open(HOST, Security.NONE, MAX, arrived::add, System::nanoTime, this::ask);
       nodes.add(this);
     }
 

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.carry.CarryingThread;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.security.Security;
+import io.troupe.actors.security.Wire;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -45,7 +47,8 @@ class RequestLinkTest {
   private final ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
   private final LinkedBlockingQueue<Asked> asked = new LinkedBlockingQueue<>();
   private final RequestServer server =
-      RequestServer.open(HOST, NODE, MAX, (r, limit, a) -> asked.add(new Asked(r, limit, a)));
+      RequestServer.open(
+          HOST, Security.NONE, NODE, MAX, (r, limit, a) -> asked.add(new Asked(r, limit, a)));
 
   RequestLinkTest() throws IOException {}
 
@@ -58,6 +61,7 @@ class RequestLinkTest {
   private RequestLink connect(NodeId node) throws IOException {
     return RequestLink.connect(
         new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port()),
+        Security.NONE,
         node,
         MAX,
         blocking);
@@ -161,7 +165,7 @@ class RequestLinkTest {
     try (SocketChannel client =
         SocketChannel.open(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), server.port()))) {
-      Frames frames = new Frames(MAX);
+      Frames frames = new Frames(MAX, Wire.plain(out -> {}));
       client.write(Frames.of(RequestServer.greeting(NODE)));
       assertThat(frames.read(client)).containsExactly(RequestServer.greeting(NODE));
       client.write(Frames.of(1, 20_000, bytes(1)));
@@ -188,6 +192,7 @@ class RequestLinkTest {
     try (RequestServer carries =
             RequestServer.open(
                 HOST,
+                Security.NONE,
                 NODE,
                 MAX,
                 (request, limit, answer) -> {
@@ -202,6 +207,7 @@ class RequestLinkTest {
         RequestLink link =
             RequestLink.connect(
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), carries.port()),
+                Security.NONE,
                 NODE,
                 MAX,
                 blocking)) {

@@ -2,6 +2,7 @@ package io.troupe.sharding.link;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.security.Security;
 import io.troupe.sharding.link.Way.Choice;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -27,10 +28,12 @@ class WayTest {
         Listener.open(
             "127.0.0.1",
             1,
-            (channel, ended) -> new Incoming(channel, SECRET, 100, bytes -> {}, ended));
+            (channel, ended) ->
+                new Incoming(channel, Security.NONE, SECRET, 100, bytes -> {}, ended));
     link =
         LinkWriter.connect(
             new InetSocketAddress(InetAddress.getLoopbackAddress(), other.port()),
+            Security.NONE,
             Frames.of(Incoming.greeting(SECRET)),
             Runnable::run);
   }

@@ -1,0 +1,30 @@
+package io.troupe.actors.security;
+
+import java.util.Optional;
+import javax.crypto.BadPaddingException;
+import javax.net.ssl.SSLException;
+
+/** Why TLS has failed, for people. The JDK tells alerts by their names in its messages only. */
+public final class Causes {
+  /** TLS does not tell who is refused why. */
+  public static final String NOT_TAKEN =
+      "the key of this process is refused: it was withdrawn, has expired or is of another cluster; the log of the other side says which";
+
+  private Causes() {}
+
+  /** Empty where the other side has only ended the handshake, and knows why itself. */
+  public static Optional<String> of(SSLException failure) {
+    String said = String.valueOf(failure.getMessage());
+    if (failure.getCause() instanceof BadPaddingException || said.contains("bad_record_mac")) {
+      return Optional.of("what was sent has been changed on its way");
+    }
+    if (!said.contains("Received fatal alert")) {
+      return Optional.of(
+          said.contains("Empty client certificate chain")
+              ? Security.NO_KEY
+              : "the other side does not speak TLS 1.3 as it should: "
+                  + said.replaceAll("[^ -~]|\"", "?"));
+    }
+    return said.contains("certificate") ? Optional.of(NOT_TAKEN) : Optional.empty();
+  }
+}

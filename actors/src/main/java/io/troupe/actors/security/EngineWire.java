@@ -1,0 +1,153 @@
+package io.troupe.actors.security;
+
+import java.io.EOFException;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLEngineResult;
+import javax.net.ssl.SSLEngineResult.HandshakeStatus;
+import javax.net.ssl.SSLEngineResult.Status;
+import javax.net.ssl.SSLException;
+
+/** A {@link Wire} through an engine of TLS. Its buffers are on the heap, where AES is fastest. */
+final class EngineWire implements Wire {
+  /** No record is longer. */
+  private static final int RECORD_BYTES = 17 << 10;
+
+  /** So much goes out at once. */
+  private static final int BATCH_BYTES = 4 * RECORD_BYTES;
+
+  private final SSLEngine engine;
+  private final Out out;
+  private volatile boolean ready;
+
+  // Under the lock of this.
+  private final ByteBuffer sealed = ByteBuffer.allocate(BATCH_BYTES);
+  private final List<ByteBuffer> early = new ArrayList<>();
+
+  // Of who receives.
+  private final ByteBuffer gathered = ByteBuffer.allocate(2 * RECORD_BYTES);
+  private final ByteBuffer opened = ByteBuffer.allocate(RECORD_BYTES);
+
+  EngineWire(SSLEngine engine, Out out) {
+    this.engine = engine;
+    this.out = out;
+  }
+
+  @Override
+  public boolean isReady() {
+    return ready;
+  }
+
+  /** The first call on the side that has connected begins the handshake. */
+  @Override
+  public synchronized void send(ByteBuffer... plain) throws IOException {
+    if (ready) {
+      seal(plain);
+      return;
+    }
+    for (ByteBuffer bytes : plain) {
+      early.add(ByteBuffer.allocate(bytes.remaining()).put(bytes).flip());
+    }
+    seal();
+  }
+
+  /** And what the engine has to say by itself. */
+  private synchronized void seal(ByteBuffer... plain) throws IOException {
+    sealed.clear();
+    do {
+      if (sealed.remaining() < RECORD_BYTES) {
+        flush();
+      }
+      SSLEngineResult result = engine.wrap(plain.length == 0 ? nothing() : plain, sealed);
+      if (result.getStatus() != Status.OK) {
+        flush();
+        throw new EOFException("the connection is over");
+      }
+      ready |= result.getHandshakeStatus() == HandshakeStatus.FINISHED;
+      if (result.bytesProduced() == 0 && hasRemaining(plain)) {
+        throw new SSLException("TLS takes nothing: " + result);
+      }
+    } while (hasRemaining(plain) || engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP);
+    flush();
+    if (ready && !early.isEmpty()) {
+      ByteBuffer[] waited = early.toArray(ByteBuffer[]::new);
+      early.clear();
+      seal(waited);
+    }
+  }
+
+  private static ByteBuffer[] nothing() {
+    return new ByteBuffer[] {ByteBuffer.allocate(0)};
+  }
+
+  private static boolean hasRemaining(ByteBuffer... all) {
+    for (ByteBuffer bytes : all) {
+      if (bytes.hasRemaining()) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private void flush() throws IOException {
+    if (sealed.position() > 0) {
+      out.take(sealed.flip());
+      sealed.clear();
+    }
+  }
+
+  @Override
+  public void receive(ByteBuffer came, Out plain) throws IOException {
+    while (came.hasRemaining()) {
+      int bytes = Math.min(came.remaining(), gathered.remaining());
+      if (bytes == 0) {
+        throw new SSLException("a record that is too long");
+      }
+      gathered.put(came.slice(came.position(), bytes)).flip();
+      came.position(came.position() + bytes);
+      boolean more = true;
+      while (more && gathered.hasRemaining()) {
+        more = open(plain);
+      }
+      if (gathered.position() > 0) {
+        gathered.compact();
+      } else { // most calls only add to a record
+        gathered.position(gathered.limit()).limit(gathered.capacity());
+      }
+    }
+  }
+
+  /** One record; false where none is complete. */
+  private boolean open(Out plain) throws IOException {
+    SSLEngineResult result = engine.unwrap(gathered, opened.clear());
+    switch (result.getStatus()) {
+      case BUFFER_UNDERFLOW -> {
+        return false;
+      }
+      case BUFFER_OVERFLOW -> throw new SSLException("a record that is too long");
+      case CLOSED -> throw new EOFException("the other side has closed");
+      case OK -> {}
+    }
+    if (result.getHandshakeStatus() != HandshakeStatus.NOT_HANDSHAKING) {
+      goOn(result.getHandshakeStatus() == HandshakeStatus.FINISHED);
+    }
+    if (opened.position() > 0) {
+      plain.take(opened.flip());
+    }
+    return true;
+  }
+
+  /** With the handshake, or with the change of keys that TLS asks for after 128 GiB. */
+  private synchronized void goOn(boolean finished) throws IOException {
+    ready |= finished;
+    for (Runnable task = engine.getDelegatedTask();
+        task != null;
+        task = engine.getDelegatedTask()) {
+      task.run();
+    }
+    seal();
+  }
+}

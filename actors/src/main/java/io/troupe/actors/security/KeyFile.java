@@ -1,0 +1,176 @@
+package io.troupe.actors.security;
+
+import com.typesafe.config.Config;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.AccessDeniedException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.PrivateKey;
+import java.security.Signature;
+import java.security.cert.Certificate;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+
+/**
+ * Where a key lies: as {@link Pem}, or PKCS#12.
+ *
+ * @param authorities certificates as PEM; where there are none the last of the key's chain is it
+ * @param password has that of PKCS#12 in its first line
+ */
+public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> password) {
+  public static final String KEY = "troupe.tls.key";
+  public static final String AUTHORITIES = "troupe.tls.authorities";
+  public static final String PASSWORD = "troupe.tls.password-file";
+
+  private static final int MOST_BYTES = 1 << 20;
+
+  public KeyFile(Path path) {
+    this(path, Optional.empty(), Optional.empty());
+  }
+
+  /** The one that is configured. */
+  public static Optional<KeyFile> of(Config config) {
+    return path(config, KEY)
+        .map(p -> new KeyFile(p, path(config, AUTHORITIES), path(config, PASSWORD)));
+  }
+
+  private static Optional<Path> path(Config config, String key) {
+    return Optional.of(config.getString(key))
+        .filter(p -> !p.isEmpty())
+        .map(p -> Path.of(p).toAbsolutePath());
+  }
+
+  /** Throws with a line that names the file, and what is wrong with it. */
+  public Key read() throws IOException {
+    byte[] bytes = bytes(path);
+    String text = new String(bytes, StandardCharsets.ISO_8859_1);
+    Key key;
+    try {
+      key = text.contains("-----BEGIN ") ? Pem.key(text) : ofStore(bytes);
+      requirePair(key);
+    } catch (GeneralSecurityException e) {
+      throw new IOException("cannot use the key " + path + ": " + e.getMessage(), e);
+    }
+    if (authorities.isPresent()) {
+      return new Key(key.secret(), key.chain(), certificates(authorities.get()));
+    }
+    X509Certificate last = key.chain().getLast();
+    if (!last.getIssuerX500Principal().equals(last.getSubjectX500Principal())
+        && last.getBasicConstraints() < 0) {
+      throw new IOException(
+          "the key %s lacks the certificate of its authority: append it, or set %s"
+              .formatted(path, AUTHORITIES));
+    }
+    return key;
+  }
+
+  private static byte[] bytes(Path file) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      return in.readNBytes(MOST_BYTES);
+    } catch (NoSuchFileException e) {
+      throw new IOException(file + " does not exist", e);
+    } catch (AccessDeniedException e) {
+      throw new IOException("no permission to read " + file, e);
+    } catch (IOException e) {
+      throw new IOException("cannot read " + file + ": " + e.getMessage(), e);
+    }
+  }
+
+  private static List<X509Certificate> certificates(Path file) throws IOException {
+    try {
+      return Pem.certificates(new String(bytes(file), StandardCharsets.ISO_8859_1));
+    } catch (GeneralSecurityException e) {
+      throw new IOException("cannot use the authorities " + file + ": " + e.getMessage(), e);
+    }
+  }
+
+  private Key ofStore(byte[] bytes) throws IOException, GeneralSecurityException {
+    String said =
+        password.isEmpty() ? "" : new String(bytes(password.get()), StandardCharsets.UTF_8);
+    char[] word = said.replaceFirst("^\uFEFF", "").lines().findFirst().orElse("").toCharArray();
+    KeyStore store = KeyStore.getInstance("PKCS12");
+    try {
+      store.load(new ByteArrayInputStream(bytes), word);
+    } catch (IOException e) {
+      throw new GeneralSecurityException(
+          e.getCause() instanceof GeneralSecurityException
+              ? "it has another password than " + PASSWORD + " names"
+              : "it is neither PEM nor PKCS#12",
+          e);
+    }
+    for (String alias : Collections.list(store.aliases())) {
+      Certificate[] chain = store.getCertificateChain(alias);
+      if (chain != null && store.getKey(alias, word) instanceof PrivateKey secret) {
+        return new Key(secret, Arrays.stream(chain).map(X509Certificate.class::cast).toList());
+      }
+    }
+    throw new GeneralSecurityException("there is no private key with a certificate in it");
+  }
+
+  /** Else each handshake would fail, at the other side, and say nothing of the cause. */
+  private static void requirePair(Key key) throws GeneralSecurityException {
+    String algorithm =
+        switch (key.secret().getAlgorithm()) {
+          case "EC" -> "SHA256withECDSA";
+          case "RSA", "RSASSA-PSS" -> "SHA256withRSA";
+          default -> key.secret().getAlgorithm();
+        };
+    Signature signature = Signature.getInstance(algorithm);
+    signature.initSign(key.secret());
+    byte[] signed = signature.sign();
+    signature.initVerify(key.certificate().getPublicKey());
+    if (!signature.verify(signed)) {
+      throw new GeneralSecurityException("its first certificate is of another private key");
+    }
+  }
+
+  /** Changes when one of its files does. */
+  public List<Long> stamp() {
+    return Stream.concat(Stream.of(path), authorities.stream())
+        .map(file -> file.toFile().lastModified())
+        .toList();
+  }
+
+  /**
+   * Replaces it, whole or not at all, and durably. A new one is for its owner alone; else who could
+   * read it still can.
+   */
+  public void write(Key key) throws IOException {
+    boolean isThere = Files.exists(path);
+    Path file = isThere ? path.toRealPath() : path.toAbsolutePath();
+    Path directory = file.resolveSibling(".");
+    Path draft = Files.createTempFile(directory, ".key-", ".new");
+    try {
+      Files.writeString(draft, Pem.of(key), StandardOpenOption.WRITE, StandardOpenOption.SYNC);
+      if (isThere) {
+        PosixFileAttributes was = Files.readAttributes(file, PosixFileAttributes.class);
+        PosixFileAttributeView view =
+            Files.getFileAttributeView(draft, PosixFileAttributeView.class);
+        view.setOwner(was.owner());
+        view.setGroup(was.group());
+        view.setPermissions(was.permissions());
+      }
+      Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(draft);
+    }
+    try (FileChannel names = FileChannel.open(directory)) {
+      names.force(true);
+    }
+  }
+}

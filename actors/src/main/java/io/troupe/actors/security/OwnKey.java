@@ -1,0 +1,59 @@
+package io.troupe.actors.security;
+
+import java.net.Socket;
+import java.security.Principal;
+import java.security.PrivateKey;
+import java.security.cert.X509Certificate;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.X509ExtendedKeyManager;
+
+/** Shows the one key that there is, whatever is asked for: the other side says what is wrong. */
+final class OwnKey extends X509ExtendedKeyManager {
+  private static final String ALIAS = "own";
+
+  private final Key key;
+
+  OwnKey(Key key) {
+    this.key = key;
+  }
+
+  @Override
+  public X509Certificate[] getCertificateChain(String alias) {
+    return key.chain().toArray(X509Certificate[]::new);
+  }
+
+  @Override
+  public PrivateKey getPrivateKey(String alias) {
+    return key.secret();
+  }
+
+  @Override
+  public String[] getClientAliases(String type, Principal[] issuers) {
+    return new String[] {ALIAS};
+  }
+
+  @Override
+  public String[] getServerAliases(String type, Principal[] issuers) {
+    return new String[] {ALIAS};
+  }
+
+  @Override
+  public String chooseClientAlias(String[] types, Principal[] issuers, Socket socket) {
+    return ALIAS;
+  }
+
+  @Override
+  public String chooseServerAlias(String type, Principal[] issuers, Socket socket) {
+    return ALIAS;
+  }
+
+  @Override
+  public String chooseEngineClientAlias(String[] types, Principal[] issuers, SSLEngine engine) {
+    return ALIAS;
+  }
+
+  @Override
+  public String chooseEngineServerAlias(String type, Principal[] issuers, SSLEngine engine) {
+    return ALIAS;
+  }
+}

@@ -1,0 +1,122 @@
+package io.troupe.actors.security;
+
+import java.security.cert.X509Certificate;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLParameters;
+import org.apache.pekko.actor.setup.Setup;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What the connections of one process are made with: its {@link Mode}, its key of the moment, and
+ * who is withdrawn. An ActorSystem has it among its setups. Thread-safe.
+ */
+public final class Security extends Setup {
+  private static final Logger LOG = LoggerFactory.getLogger(Security.class);
+
+  /** Of a process without a key. */
+  public static final Security NONE = new Security(Mode.NONE, Optional.empty());
+
+  static final String NO_KEY = "a process without a key has tried to connect";
+
+  /** Who is refused tries again each second. */
+  private static final long TELL_AGAIN_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  /** Strangers choose the names in them. */
+  private static final int MOST_CAUSES = 100;
+
+  private final Mode mode;
+  private volatile Optional<Key> key;
+  private final Set<String> withdrawn = ConcurrentHashMap.newKeySet();
+  private final Map<String, Long> told = new HashMap<>();
+
+  private Security(Mode mode, Optional<Key> key) {
+    this.mode = mode;
+    this.key = key;
+  }
+
+  public static Security of(Mode mode, Key key) {
+    return mode == Mode.NONE ? NONE : new Security(mode, Optional.of(key));
+  }
+
+  public static Security of(ActorSystem<?> system) {
+    return system.classicSystem().settings().setup().get(Security.class).orElse(NONE);
+  }
+
+  public Mode mode() {
+    return mode;
+  }
+
+  /** Empty for {@link Mode#NONE}. */
+  public Optional<Key> key() {
+    return key;
+  }
+
+  /** For new connections; those that are there go on. */
+  public void use(Key renewed) {
+    key = key.map(former -> renewed);
+  }
+
+  /** Its connections end with the next thing that either side says. */
+  public void withdraw(Holder holder) {
+    withdrawn.add(holder.id());
+  }
+
+  /** For one connection. */
+  public Trust trust() {
+    List<X509Certificate> authorities = key.map(Key::authorities).orElse(List.of());
+    return new Trust(chain -> authorities, holder -> withdrawn.contains(holder.id()));
+  }
+
+  /**
+   * For one connection; not of {@link Mode#NONE}.
+   *
+   * @param connects else it is the side that has accepted it
+   */
+  public SSLEngine engine(boolean connects) {
+    Trust trust = trust();
+    SSLEngine tls = trust.context(key).createSSLEngine();
+    tls.setUseClientMode(connects);
+    SSLParameters parameters = Trust.parameters();
+    parameters.setNeedClientAuth(true);
+    tls.setSSLParameters(parameters);
+    return new GuardedEngine(tls, trust, mode, this::refused);
+  }
+
+  /** For a connection that this process has made. */
+  public Wire connecting(Wire.Out out) {
+    return mode.speaksTls() ? new EngineWire(engine(true), out) : Wire.plain(out);
+  }
+
+  /** For one that it has accepted. */
+  public Wire accepting(Wire.Out out) {
+    return mode == Mode.NONE ? Wire.plain(out) : new EngineWire(engine(false), out);
+  }
+
+  /** Tells of somebody who has said something without TLS. */
+  public void refusedPlain() {
+    refused(NO_KEY);
+  }
+
+  /** Logs it, unless the same was lately. */
+  public synchronized void refused(String cause) {
+    long now = System.nanoTime();
+    told.values().removeIf(at -> now - at > TELL_AGAIN_NANOS);
+    if (told.size() < MOST_CAUSES && told.putIfAbsent(cause, now) == null) {
+      LOG.warn("event=connection-refused cause=\"{}\"", cause);
+    }
+  }
+
+  @Override
+  public String toString() {
+    return mode.label();
+  }
+}

@@ -1,0 +1,193 @@
+package io.troupe.actors.stream;
+
+import io.aeron.logbuffer.FragmentHandler;
+import io.aeron.logbuffer.FrameDescriptor;
+import io.aeron.logbuffer.Header;
+import io.troupe.actors.security.Mode;
+import io.troupe.actors.security.Security;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntPredicate;
+import java.util.function.Supplier;
+import org.agrona.DirectBuffer;
+
+/**
+ * What comes to an OSD from other hosts: through a {@link Tunnel} where a client has begun with
+ * one, else as it is, if that is allowed. For the polling thread.
+ */
+final class Tunnels implements FragmentHandler {
+  private static final long HANDSHAKE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** Makes streams to clients; as {@link Reception.Ways}. */
+  interface Ways {
+    String source(Peer.Origin origin);
+
+    long begin(String channel, int stream);
+
+    Optional<Sender> made(long way, String channel, int stream);
+
+    void abandon(long way);
+  }
+
+  private record Known(Tunnel tunnel, Tunnel.Opening opening, long way, long sinceNanos) {}
+
+  private final Security security;
+  private final int most;
+  private final Ways ways;
+  private final Supplier<Assembly> plain;
+
+  /** By session. Those that are over stay with it: what it still brings is of no stranger. */
+  private final Map<Integer, Known> known = new HashMap<>();
+
+  /** Whose way back is being made. */
+  private final List<Known> opening = new ArrayList<>();
+
+  /** Those whose handshake is under way. */
+  private final List<Known> young = new ArrayList<>();
+
+  Tunnels(StreamSettings settings, Ways ways, Supplier<Assembly> plain) {
+    this.security = settings.security();
+    this.most = 2 * settings.maxPeers();
+    this.ways = ways;
+    this.plain = plain;
+  }
+
+  @Override
+  public void onFragment(DirectBuffer buffer, int offset, int length, Header header) {
+    if (security.mode() == Mode.NONE) {
+      plain.get().onFragment(buffer, offset, length, header);
+      return;
+    }
+    Known through = known.get(header.sessionId());
+    if (through != null) {
+      through.tunnel.onFragment(buffer, offset, length, header);
+      return;
+    }
+    // What follows the first fragment of a frame may be any file's content.
+    Optional<Tunnel.Opening> begins =
+        (header.flags() & FrameDescriptor.BEGIN_FRAG_FLAG) == 0
+            ? Optional.empty()
+            : Tunnel.Opening.of(buffer, offset, length);
+    if (begins.isPresent()) {
+      begin(begins.get(), header.sessionId());
+    } else if (security.mode().takesPlain()) {
+      plain.get().onFragment(buffer, offset, length, header);
+    } else {
+      security.refusedPlain();
+    }
+  }
+
+  private void begin(Tunnel.Opening asked, int session) {
+    try {
+      if (known.size() >= most) {
+        throw new IllegalStateException("this OSD has " + most + " streams");
+      }
+      if (asked.stream() < Frame.FIRST_REPLY_STREAM) {
+        throw new IllegalArgumentException("stream " + asked.stream());
+      }
+      ReplyChannel.check(asked.channel(), ways.source(new Peer.Origin(false, session)));
+      long way = ways.begin(asked.channel(), asked.stream());
+      Known k = new Known(Tunnel.accept(security, plain.get()), asked, way, System.nanoTime());
+      known.put(session, k);
+      opening.add(k);
+      young.add(k);
+    } catch (IllegalArgumentException | IllegalStateException e) {
+      security.refused("no stream: " + String.valueOf(e.getMessage()).replaceAll("[^ -~]|\"", "?"));
+    }
+  }
+
+  /** Goes on with handshakes; whether some are under way. */
+  boolean attend() {
+    if (young.isEmpty()) {
+      return false;
+    }
+    opening.removeIf(this::isMade);
+    long now = System.nanoTime();
+    young.removeIf(
+        k -> {
+          if (k.tunnel.isOver() || now - k.sinceNanos > HANDSHAKE_NANOS) {
+            close(k);
+          }
+          return k.tunnel.flush() && (k.tunnel.isReady() || k.tunnel.isOver());
+        });
+    return !young.isEmpty();
+  }
+
+  private boolean isMade(Known k) {
+    try {
+      Optional<Sender> made = ways.made(k.way, k.opening.channel(), k.opening.stream());
+      made.ifPresent(k.tunnel::sendBy);
+      return made.isPresent();
+    } catch (IllegalStateException e) {
+      k.tunnel.close();
+      return true;
+    }
+  }
+
+  private void close(Known k) {
+    if (opening.remove(k)) {
+      ways.abandon(k.way);
+    }
+    k.tunnel.close();
+  }
+
+  /** Forgets those whose sessions have ended. */
+  void retain(IntPredicate isAlive) {
+    known
+        .entrySet()
+        .removeIf(
+            e -> {
+              boolean gone = !isAlive.test(e.getKey());
+              if (gone || e.getValue().tunnel.isOver()) {
+                close(e.getValue());
+              } else {
+                var unused = e.getValue().tunnel.flush();
+              }
+              return gone;
+            });
+  }
+
+  /** The ways of the {@link Reception}: who has come through a tunnel is answered through it. */
+  Reception.Ways back() {
+    return new Reception.Ways() {
+      private final Map<Long, Tunnel> chosen = new HashMap<>();
+
+      @Override
+      public String source(Peer.Origin origin) {
+        return ways.source(origin);
+      }
+
+      @Override
+      public long begin(Peer.Origin origin, String channel, int stream) {
+        Known k = origin.sameHost() ? null : known.get(origin.session());
+        if (k == null) {
+          return ways.begin(channel, stream);
+        }
+        chosen.put(k.way, k.tunnel);
+        return k.way;
+      }
+
+      @Override
+      public Optional<FrameSink> made(long way, String channel, int stream) {
+        Tunnel tunnel = chosen.remove(way);
+        return tunnel != null
+            ? Optional.of(tunnel)
+            : ways.made(way, channel, stream).map(FrameSink.class::cast);
+      }
+
+      @Override
+      public void abandon(long way) {
+        Tunnel tunnel = chosen.remove(way);
+        if (tunnel != null) {
+          tunnel.close();
+        } else {
+          ways.abandon(way);
+        }
+      }
+    };
+  }
+}

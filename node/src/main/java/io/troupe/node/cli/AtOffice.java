@@ -1,0 +1,36 @@
+package io.troupe.node.cli;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.security.Security;
+import io.troupe.sharding.ClusterNode;
+import io.troupe.sharding.security.LocalNodes;
+import io.troupe.sharding.security.Offices;
+import java.io.IOException;
+import java.util.List;
+import picocli.CommandLine.Option;
+
+/** What verbs ask the office of a node with role dir, on its machine and with its key. */
+final class AtOffice {
+  @Option(
+      names = "--node",
+      paramLabel = "HOST[:PORT]",
+      description =
+          "a node with role dir that this user runs on this machine (default: ${DEFAULT-VALUE});"
+              + " that of another user: --config DATA/access.conf")
+  private String node = "127.0.0.1:2551";
+
+  /** The words behind its yes; throws with a line that says why not. */
+  List<String> ask(CommonOptions common, String... words) throws IOException {
+    String address = ClusterNode.hostPort(node);
+    Config config = LocalNodes.complete(common.load(ConfigFactory.empty()), List.of(address));
+    String office = config.getString(LocalNodes.OFFICE);
+    if (office.isEmpty()) {
+      throw new CommandFailure(
+          "no node that issues keys is known at %s: run this where one with role dir and troupe.security = tls runs, with --node and its address, or --config DATA/access.conf"
+              .formatted(address));
+    }
+    Security security = LocalNodes.security(config);
+    return Offices.ask(office, security.trust(), security.key(), words);
+  }
+}

@@ -1,0 +1,29 @@
+package io.troupe.node.cli;
+
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+
+/** {@code troupe client}: who may mount. */
+@Command(
+    name = "client",
+    description = "Make keys for machines that use a closed cluster.",
+    mixinStandardHelpOptions = true,
+    subcommands = {ClientCreateCommand.class})
+final class ClientCommand implements Runnable {
+  @ParentCommand private @Nullable TroupeCommand parent;
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  /** The shared options, for a verb below this one. */
+  static CommonOptions of(@Nullable ClientCommand client) {
+    return TroupeCommand.of(client == null ? null : client.parent);
+  }
+
+  @Override
+  public void run() {
+    CommandLine.usage(spec, System.out);
+  }
+}

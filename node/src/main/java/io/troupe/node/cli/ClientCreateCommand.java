@@ -1,0 +1,60 @@
+package io.troupe.node.cli;
+
+import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Key;
+import io.troupe.actors.security.KeyFile;
+import io.troupe.node.keys.Clerk;
+import io.troupe.sharding.security.OfficeWords;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.security.KeyPair;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+
+/** {@code troupe client create}. */
+@Command(
+    name = "create",
+    description =
+        "Make a key for one machine, which names it by --key. Who has it can read and change all volumes.",
+    mixinStandardHelpOptions = true)
+final class ClientCreateCommand implements Callable<Integer> {
+  @ParentCommand private @Nullable ClientCommand parent;
+  @Mixin private final AtOffice office = new AtOffice();
+
+  @Parameters(paramLabel = "NAME", description = "by which it is listed and withdrawn")
+  private String name = "";
+
+  @Option(names = "--out", paramLabel = "FILE", description = "where it is put (default: NAME.pem)")
+  private @Nullable Path out;
+
+  @Override
+  public Integer call() throws IOException {
+    Path file =
+        (out == null ? Path.of(Holder.fresh(name, Set.of()).name() + ".pem") : out)
+            .toAbsolutePath();
+    // Before the name is taken.
+    if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
+      throw new CommandFailure(file + " exists already; --out names another file");
+    }
+    if (!Files.isWritable(file.resolveSibling("."))) {
+      throw new CommandFailure("cannot make " + file + "; --out names another file");
+    }
+    KeyPair pair = Key.pair();
+    List<String> said =
+        office.ask(ClientCommand.of(parent), Clerk.CREATE, name, OfficeWords.of(pair.getPublic()));
+    new KeyFile(file).write(OfficeWords.key(pair, said.getFirst()));
+    System.out.printf(
+        "The key of %s is in %s. Keep it secret, and where it can be replaced: it renews itself%n",
+        name, file);
+    return 0;
+  }
+}

@@ -1,0 +1,50 @@
+package io.troupe.node.cli;
+
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.security.Holder;
+import io.troupe.node.keys.Clerk;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParentCommand;
+
+/** {@code troupe invite}. */
+@Command(
+    name = "invite",
+    description =
+        "Print a token with which one node can join a closed cluster: troupe node --join TOKEN.",
+    mixinStandardHelpOptions = true)
+final class InviteCommand implements Callable<Integer> {
+  @ParentCommand private @Nullable TroupeCommand parent;
+  @Mixin private final AtOffice office = new AtOffice();
+
+  @Option(
+      names = "--roles",
+      paramLabel = "ROLE",
+      required = true,
+      split = ",",
+      description = "what the node is to do: ${COMPLETION-CANDIDATES}")
+  private List<Role> roles = List.of();
+
+  @Option(
+      names = "--minutes",
+      paramLabel = "N",
+      description = "for how long it can be used, up to 1440 (default: ${DEFAULT-VALUE})")
+  private int minutes = 30;
+
+  @Override
+  public Integer call() throws IOException {
+    String seconds = Long.toString(Duration.ofMinutes(minutes).toSeconds());
+    System.out.println(
+        office
+            .ask(TroupeCommand.of(parent), Clerk.INVITE, Holder.kind(Set.copyOf(roles)), seconds)
+            .getFirst());
+    return 0;
+  }
+}

@@ -1,0 +1,29 @@
+package io.troupe.node.cli;
+
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+
+/** {@code troupe key}: who is let in. */
+@Command(
+    name = "key",
+    description = "Show the keys of a closed cluster, and withdraw them.",
+    mixinStandardHelpOptions = true,
+    subcommands = {KeyListCommand.class, KeyWithdrawCommand.class})
+final class KeyCommand implements Runnable {
+  @ParentCommand private @Nullable TroupeCommand parent;
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  /** The shared options, for a verb below this one. */
+  static CommonOptions of(@Nullable KeyCommand key) {
+    return TroupeCommand.of(key == null ? null : key.parent);
+  }
+
+  @Override
+  public void run() {
+    CommandLine.usage(spec, System.out);
+  }
+}

@@ -1,0 +1,59 @@
+package io.troupe.node.cli;
+
+import io.troupe.actors.security.Holder;
+import io.troupe.node.keys.Clerk;
+import io.troupe.node.keys.Ledger;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParentCommand;
+
+/** {@code troupe key list}. */
+@Command(
+    name = "list",
+    description = "List the nodes and clients that were given a key.",
+    mixinStandardHelpOptions = true)
+final class KeyListCommand implements Callable<Integer> {
+  private static final String ROW = "%-36s  %-20s %s%n";
+
+  @ParentCommand private @Nullable KeyCommand parent;
+  @Mixin private final AtOffice office = new AtOffice();
+
+  @Option(names = "--json", description = "for machines")
+  private boolean json;
+
+  @Override
+  public Integer call() throws IOException {
+    List<Ledger.Entry> entries = Ledger.entries(office.ask(KeyCommand.of(parent), Clerk.LIST));
+    if (json) {
+      System.out.println(
+          Json.of(
+              entries.stream()
+                  .map(
+                      e ->
+                          Map.of(
+                              "name",
+                              e.holder().name(),
+                              "for",
+                              kind(e),
+                              "withdrawn",
+                              e.isWithdrawn()))
+                  .toList()));
+      return 0;
+    }
+    System.out.printf(ROW, "NAME", "FOR", "STATE");
+    for (Ledger.Entry e : entries) {
+      System.out.printf(ROW, e.holder().name(), kind(e), e.isWithdrawn() ? "withdrawn" : "issued");
+    }
+    return 0;
+  }
+
+  private static String kind(Ledger.Entry e) {
+    return Holder.kind(e.holder().roles()).replace(' ', ',');
+  }
+}

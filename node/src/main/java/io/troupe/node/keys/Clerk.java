@@ -1,0 +1,181 @@
+package io.troupe.node.keys;
+
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Pem;
+import io.troupe.sharding.security.OfficeWords;
+import java.io.IOException;
+import java.security.GeneralSecurityException;
+import java.security.PublicKey;
+import java.time.Duration;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What an {@link Office} answers, and to whom: {@link #JOIN} to who knows an invitation's secret,
+ * {@link OfficeWords#RENEW} to who has a key, all else to nodes with role dir. Thread-safe.
+ */
+public final class Clerk {
+  private static final Logger LOG = LoggerFactory.getLogger(Clerk.class);
+
+  /** Secret, name, public key; answered with the chain, the authority or "", and the ledger. */
+  public static final String JOIN = "join";
+
+  /** Roles, seconds; answered with a token. */
+  public static final String INVITE = "invite";
+
+  /** Name, public key; answered with the chain. */
+  public static final String CREATE = "create";
+
+  /** Name; answered with whether all members have heard so, and whether it has the authority. */
+  public static final String WITHDRAW = "withdraw";
+
+  /** Answered with the ledger. */
+  public static final String LIST = "list";
+
+  private static final Duration LONGEST_INVITATION = Duration.ofDays(1);
+  private static final int MOST_INVITATIONS = 10_000;
+
+  /** The other nodes. */
+  public interface Members {
+    /** Whether all have heard what the ledger says now. */
+    boolean tellAll() throws InterruptedException;
+  }
+
+  /** Where the office is. */
+  public record Place(String seed, int port) {}
+
+  private final Authority authority;
+  private final Ledger ledger;
+  private final Members members;
+  private final Duration lifetime;
+  private final InstantSource clock;
+
+  /** By their secrets. They end with the process. */
+  private final Map<String, Token> invitations = new ConcurrentHashMap<>();
+
+  public Clerk(
+      Authority authority, Ledger ledger, Members members, Duration lifetime, InstantSource clock) {
+    this.authority = authority;
+    this.ledger = ledger;
+    this.members = members;
+    this.lifetime = lifetime;
+    this.clock = clock;
+  }
+
+  /**
+   * Carries a request out.
+   *
+   * @param caller whose key TLS has shown
+   * @throws IllegalArgumentException with the line that says why not
+   */
+  List<String> answer(Place at, Optional<Holder> caller, List<String> words)
+      throws IOException, GeneralSecurityException, InterruptedException {
+    String asked = words.getFirst() + "/" + (words.size() - 1);
+    if (asked.equals(JOIN + "/3")) {
+      return join(words.get(1), words.get(2), OfficeWords.publicKey(words.get(3)));
+    }
+    Holder holder = caller.orElseThrow(() -> new IllegalArgumentException("that takes a key"));
+    if (asked.equals(OfficeWords.RENEW + "/1")) {
+      return List.of(chain(holder, OfficeWords.publicKey(words.get(1))));
+    }
+    if (!holder.hasAuthority()) {
+      throw new IllegalArgumentException(
+          "that takes the key of a node with role dir, and this is the one of " + holder);
+    }
+    return switch (asked) {
+      case INVITE + "/2" ->
+          List.of(
+              invite(
+                  at,
+                  Holder.roles(words.get(1)),
+                  Duration.ofSeconds(Long.parseLong(words.get(2)))));
+      case CREATE + "/2" -> List.of(create(words.get(1), OfficeWords.publicKey(words.get(2))));
+      case WITHDRAW + "/1" -> withdraw(holder, words.get(1));
+      case LIST + "/0" -> List.copyOf(ledger.lines());
+      default ->
+          throw new IllegalArgumentException(
+              "this node does not know that request: is it of an earlier version?");
+    };
+  }
+
+  private String chain(Holder holder, PublicKey key) {
+    return Pem.of(authority.certify(holder, key, clock.instant(), lifetime));
+  }
+
+  private String invite(Place at, Set<Role> roles, Duration valid) {
+    if (roles.isEmpty() || !valid.isPositive() || valid.compareTo(LONGEST_INVITATION) > 0) {
+      throw new IllegalArgumentException("an invitation is for some role, and for a day at most");
+    }
+    invitations.values().removeIf(this::isOver);
+    if (invitations.size() >= MOST_INVITATIONS) {
+      throw new IllegalArgumentException(
+          MOST_INVITATIONS + " invitations are open: use some, or wait");
+    }
+    Token token = Token.of(at.seed(), at.port(), authority, roles, clock.instant().plus(valid));
+    invitations.put(token.secret(), token);
+    LOG.info("event=invited roles=\"{}\" until={}", Holder.kind(roles), token.until());
+    return token.encode();
+  }
+
+  private boolean isOver(Token token) {
+    return clock.instant().isAfter(token.until());
+  }
+
+  private synchronized List<String> join(String secret, String name, PublicKey key)
+      throws IOException {
+    Token token = invitations.get(secret);
+    if (token == null || isOver(token)) {
+      throw new IllegalArgumentException(
+          "the token was used before, or has expired; troupe invite makes another");
+    }
+    Holder holder = Holder.fresh(name, token.roles());
+    List<String> answer = new ArrayList<>();
+    answer.add(issue(holder, key));
+    invitations.remove(secret);
+    answer.add(holder.hasAuthority() ? Pem.of(authority.key()) : "");
+    answer.addAll(ledger.lines());
+    return answer;
+  }
+
+  private synchronized String create(String name, PublicKey key) throws IOException {
+    Holder holder = Holder.fresh(name, Set.of());
+    if (!ledger.called(name).isEmpty()) {
+      throw new IllegalArgumentException(
+          "%1$s has a key: take another name, or troupe key withdraw %1$s first".formatted(name));
+    }
+    return issue(holder, key);
+  }
+
+  /** Noted before anybody has it: else it could not be withdrawn. */
+  private String issue(Holder holder, PublicKey key) throws IOException {
+    ledger.issued(holder);
+    LOG.info("event=key-issued to=\"{}\"", holder);
+    return chain(holder, key);
+  }
+
+  private List<String> withdraw(Holder caller, String name)
+      throws IOException, InterruptedException {
+    List<Holder> holders = ledger.called(name);
+    if (holders.isEmpty()) {
+      throw new IllegalArgumentException(
+          "nobody of that name has a key; troupe key list says who has");
+    }
+    if (name.equals(caller.name())) {
+      throw new IllegalArgumentException(
+          "that is the key of this node: withdraw it at another one with role dir");
+    }
+    ledger.withdraw(holders);
+    LOG.info("event=key-withdrawn of=\"{}\"", holders.getFirst());
+    return List.of(
+        Boolean.toString(members.tellAll()),
+        Boolean.toString(holders.stream().anyMatch(Holder::hasAuthority)));
+  }
+}

@@ -1,0 +1,105 @@
+package io.troupe.node.keys;
+
+import io.troupe.actors.security.Holder;
+import java.io.IOException;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Which keys were issued and withdrawn, as lines {@code + SUBJECT} and {@code - SUBJECT}. It only
+ * grows, so what two nodes know is the union of their lines, in whichever order these came.
+ * Thread-safe.
+ */
+public final class Ledger {
+  private static final String ISSUED = "+ ";
+  private static final String WITHDRAWN = "- ";
+
+  /** Keeps all lines, durably. */
+  public interface Store {
+    void write(String text) throws IOException;
+  }
+
+  /** One key. */
+  public record Entry(Holder holder, boolean isWithdrawn) {}
+
+  private final Store store;
+  private final Consumer<Holder> withdrawn;
+  private Set<String> lines;
+
+  /**
+   * Of what was stored.
+   *
+   * @param withdrawn told of each one that is, also now, and perhaps again
+   */
+  public Ledger(List<String> stored, Store store, Consumer<Holder> withdrawn) {
+    this.store = store;
+    this.withdrawn = withdrawn;
+    this.lines = Set.copyOf(stored);
+    tell(lines);
+  }
+
+  private void tell(Collection<String> some) {
+    holders(some, WITHDRAWN).forEach(withdrawn);
+  }
+
+  private static Stream<Holder> holders(Collection<String> lines, String sign) {
+    return lines.stream()
+        .filter(line -> line.startsWith(sign))
+        .flatMap(line -> Holder.of(line.substring(sign.length())).stream());
+  }
+
+  public synchronized Set<String> lines() {
+    return lines;
+  }
+
+  /** Who is withdrawn by them is out even where they cannot be stored. */
+  public synchronized void add(Collection<String> more) throws IOException {
+    if (!lines.containsAll(more)) {
+      tell(more);
+      Set<String> all = new TreeSet<>(lines);
+      all.addAll(more);
+      store.write(String.join("\n", all) + "\n");
+      lines = Set.copyOf(all);
+    }
+  }
+
+  public void issued(Holder holder) throws IOException {
+    add(List.of(ISSUED + holder.subject()));
+  }
+
+  void withdraw(List<Holder> holders) throws IOException {
+    add(holders.stream().map(h -> WITHDRAWN + h.subject()).toList());
+  }
+
+  /** Those of that name that are not withdrawn. */
+  List<Holder> called(String name) {
+    return entries(lines()).stream()
+        .filter(e -> !e.isWithdrawn() && e.holder().name().equals(name))
+        .map(Entry::holder)
+        .toList();
+  }
+
+  /** Nodes first, by name; one that has had other roles stands there once. */
+  public static List<Entry> entries(Collection<String> lines) {
+    Set<String> out = holders(lines, WITHDRAWN).map(Holder::id).collect(Collectors.toSet());
+    Map<String, Holder> byId = new HashMap<>();
+    holders(lines, ISSUED)
+        .sorted(Comparator.comparing(h -> h.roles().size()))
+        .forEach(h -> byId.put(h.id(), h));
+    return byId.values().stream()
+        .sorted(
+            Comparator.comparing(Holder::isClient)
+                .thenComparing(Holder::name)
+                .thenComparing(Holder::id))
+        .map(h -> new Entry(h, out.contains(h.id())))
+        .toList();
+  }
+}

@@ -1,0 +1,123 @@
+package io.troupe.node.keys;
+
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.cluster.ddata.DistributedData;
+import org.apache.pekko.cluster.ddata.GSet;
+import org.apache.pekko.cluster.ddata.GSetKey;
+import org.apache.pekko.cluster.ddata.Replicator;
+import org.apache.pekko.pattern.Patterns;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Brings the lines of all nodes' ledgers together, by Pekko's distributed data. */
+public final class LedgerGossip implements Clerk.Members, AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(LedgerGossip.class);
+  private static final Duration LOOK = Duration.ofSeconds(1);
+  private static final Duration LIMIT = Duration.ofSeconds(3);
+  private static final GSetKey<String> LINES = new GSetKey<>("keys");
+
+  private final ActorSystem<?> system;
+  private final Ledger ledger;
+  private final CountDownLatch closed = new CountDownLatch(1);
+  private final Thread thread = Thread.ofPlatform().daemon().name("ledger").unstarted(this::run);
+  private String lastFailure = "";
+
+  private LedgerGossip(ActorSystem<?> system, Ledger ledger) {
+    this.system = system;
+    this.ledger = ledger;
+  }
+
+  public static LedgerGossip start(ActorSystem<?> system, Ledger ledger) {
+    LedgerGossip gossip = new LedgerGossip(system, ledger);
+    gossip.thread.start();
+    return gossip;
+  }
+
+  private void run() {
+    try {
+      do {
+        exchange();
+      } while (!closed.await(LOOK.toMillis(), TimeUnit.MILLISECONDS));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void exchange() throws InterruptedException {
+    Set<String> heard =
+        ask(new Replicator.Get<>(LINES, Replicator.readLocal()))
+            .filter(Replicator.GetSuccess.class::isInstance)
+            .map(found -> elements((Replicator.GetSuccess<?>) found))
+            .orElse(Set.of());
+    try {
+      ledger.add(heard);
+    } catch (IOException e) {
+      if (!e.toString().equals(lastFailure)) {
+        lastFailure = e.toString();
+        LOG.warn("event=ledger-not-stored cause=\"{}\"", lastFailure);
+      }
+    }
+    if (!heard.containsAll(ledger.lines())) {
+      var unused = tell(Replicator.writeLocal());
+    }
+  }
+
+  private static Set<String> elements(Replicator.GetSuccess<?> found) {
+    return found.get(LINES).getElements();
+  }
+
+  /** Those that are away hear of it later. */
+  @Override
+  public boolean tellAll() throws InterruptedException {
+    return tell(new Replicator.WriteAll(LIMIT));
+  }
+
+  private boolean tell(Replicator.WriteConsistency whom) throws InterruptedException {
+    Set<String> lines = ledger.lines();
+    return ask(new Replicator.Update<>(
+            LINES, GSet.create(), whom, (GSet<String> set) -> with(set, lines)))
+        .filter(Replicator.UpdateSuccess.class::isInstance)
+        .isPresent();
+  }
+
+  /** Without a delta, so that all of it is sent: one that is there already may not have come. */
+  private static GSet<String> with(GSet<String> set, Set<String> lines) {
+    GSet<String> all = set;
+    for (String line : lines) {
+      all = all.contains(line) ? all : all.add(line);
+    }
+    return all.resetDelta();
+  }
+
+  private Optional<Object> ask(Object question) throws InterruptedException {
+    try {
+      return Optional.of(
+          Patterns.ask(
+                  DistributedData.get(system.classicSystem()).replicator(),
+                  question,
+                  LIMIT.plus(LOOK))
+              .toCompletableFuture()
+              .get(LIMIT.multipliedBy(2).toMillis(), TimeUnit.MILLISECONDS));
+    } catch (ExecutionException | TimeoutException | IllegalStateException e) {
+      return Optional.empty(); // the last where the node ends
+    }
+  }
+
+  @Override
+  public void close() {
+    closed.countDown();
+    try {
+      var unused = thread.join(LIMIT);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}

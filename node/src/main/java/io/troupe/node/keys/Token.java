@@ -1,0 +1,124 @@
+package io.troupe.node.keys;
+
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Pem;
+import io.troupe.sharding.ClusterNode;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
+import java.security.cert.X509Certificate;
+import java.time.DateTimeException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
+import java.util.Base64;
+import java.util.HexFormat;
+import java.util.Set;
+
+/**
+ * An invitation as people pass it on: {@code troupe1.}, and in base64url
+ *
+ * <pre>
+ *   0 authority | 32 secret | 48 until, seconds i64 | 56 office's port u16 | 58 seed, roles as by writeUTF
+ * </pre>
+ *
+ * @param seed {@code host:port} of the node that has invited
+ * @param authority its certificate's SHA-256, by which a new node knows the office before it says
+ *     the secret
+ */
+public record Token(
+    String seed, int officePort, String authority, String secret, Set<Role> roles, Instant until) {
+  private static final String PREFIX = "troupe1.";
+  private static final int HASH_BYTES = 32;
+  private static final int SECRET_BYTES = 16;
+  private static final HexFormat HEX = HexFormat.of();
+
+  public Token {
+    roles = Set.copyOf(roles);
+  }
+
+  /** With a new secret. */
+  static Token of(String seed, int officePort, Authority by, Set<Role> roles, Instant until) {
+    byte[] secret = new byte[SECRET_BYTES];
+    new SecureRandom().nextBytes(secret);
+    return new Token(
+        seed,
+        officePort,
+        hash(by.key().certificate()),
+        HEX.formatHex(secret),
+        roles,
+        until.truncatedTo(ChronoUnit.SECONDS));
+  }
+
+  private static String hash(X509Certificate certificate) {
+    try {
+      return HEX.formatHex(MessageDigest.getInstance("SHA-256").digest(Pem.encoded(certificate)));
+    } catch (NoSuchAlgorithmException e) {
+      throw new IllegalStateException("this JDK has no SHA-256", e);
+    }
+  }
+
+  /** Whether that is the authority of who has invited. */
+  public boolean isBy(X509Certificate certificate) {
+    return hash(certificate).equals(authority);
+  }
+
+  /** {@code host:port}. */
+  public String office() {
+    return seed.substring(0, seed.lastIndexOf(':') + 1) + officePort;
+  }
+
+  public String encode() {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (DataOutputStream out = new DataOutputStream(bytes)) {
+      out.write(HEX.parseHex(authority + secret));
+      out.writeLong(until.getEpochSecond());
+      out.writeShort(officePort);
+      out.writeUTF(seed);
+      out.writeUTF(Holder.kind(roles));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return PREFIX + Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toByteArray());
+  }
+
+  /** Throws {@link IllegalArgumentException} for what is none. Mail may have broken its line. */
+  public static Token decode(String text) {
+    String joined = text.replaceAll("\\s", "");
+    try {
+      if (!joined.startsWith(PREFIX)) {
+        throw new IOException("another beginning");
+      }
+      DataInputStream in =
+          new DataInputStream(
+              new ByteArrayInputStream(
+                  Base64.getUrlDecoder().decode(joined.substring(PREFIX.length()))));
+      String authority = HEX.formatHex(in.readNBytes(HASH_BYTES));
+      String secret = HEX.formatHex(in.readNBytes(SECRET_BYTES));
+      Instant until = Instant.ofEpochSecond(in.readLong());
+      int port = in.readUnsignedShort();
+      return new Token(
+          ClusterNode.hostPort(in.readUTF()),
+          port,
+          authority,
+          secret,
+          Holder.roles(in.readUTF()),
+          until);
+    } catch (IOException | IllegalArgumentException | DateTimeException e) {
+      throw new IllegalArgumentException(
+          "that is no whole token: it takes all of the word that troupe invite has printed");
+    }
+  }
+
+  /** Without the secret. */
+  @Override
+  public String toString() {
+    return "invitation by " + seed;
+  }
+}

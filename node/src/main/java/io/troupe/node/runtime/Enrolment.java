@@ -1,0 +1,231 @@
+package io.troupe.node.runtime;
+
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Key;
+import io.troupe.actors.security.KeyFile;
+import io.troupe.actors.security.Mode;
+import io.troupe.actors.security.Pem;
+import io.troupe.actors.security.Trust;
+import io.troupe.node.keys.Authority;
+import io.troupe.node.keys.Clerk;
+import io.troupe.node.keys.Ledger;
+import io.troupe.node.keys.Token;
+import io.troupe.sharding.security.OfficeWords;
+import io.troupe.sharding.security.Offices;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * How a node that starts comes by its key: it has it from earlier, is given one by its settings,
+ * fetches one with a token, or begins a cluster and its authority.
+ */
+final class Enrolment {
+  private static final Logger LOG = LoggerFactory.getLogger(Enrolment.class);
+
+  static final String KEY = "key.pem";
+  static final String AUTHORITY = "authority.pem";
+  static final String LEDGER = "keys";
+
+  private static final String LIFETIME = "troupe.tls.lifetime";
+  private static final Duration SHORTEST_LIFETIME = Duration.ofSeconds(10);
+  private static final Duration LONGEST_LIFETIME = Duration.ofDays(3650);
+  private static final String INVITE = "start it with --join and a token of troupe invite";
+
+  private final NodeOptions options;
+  private final Path root;
+  private final NodeId node;
+  private final KeyFile own;
+  private final KeyFile authority;
+
+  Enrolment(NodeOptions options, Path root, NodeId node) {
+    this.options = options;
+    this.root = root;
+    this.node = node;
+    this.own = KeyFile.of(options.config()).orElse(new KeyFile(root.resolve(KEY)));
+    this.authority = new KeyFile(root.resolve(AUTHORITY));
+  }
+
+  KeyFile file() {
+    return own;
+  }
+
+  Duration lifetime() {
+    Duration lifetime = options.config().getDuration(LIFETIME);
+    if (lifetime.compareTo(SHORTEST_LIFETIME) < 0 || lifetime.compareTo(LONGEST_LIFETIME) > 0) {
+      throw new IllegalArgumentException(LIFETIME + " must be 10s to 3650d");
+    }
+    return lifetime;
+  }
+
+  private boolean isGiven() {
+    return KeyFile.of(options.config()).isPresent();
+  }
+
+  /** A node that has lost its key does not go on without. */
+  Mode mode() {
+    boolean hasHadKey =
+        Stream.of(KEY, AUTHORITY, LEDGER).anyMatch(f -> Files.exists(root.resolve(f)));
+    Mode mode =
+        Mode.of(options.config())
+            .orElse(hasHadKey || isGiven() || options.token().isPresent() ? Mode.TLS : Mode.NONE);
+    if (options.token().isPresent() && (mode == Mode.NONE || isGiven())) {
+      throw new IllegalArgumentException(
+          "--join fetches a key: it goes neither with %s = none nor with %s"
+              .formatted(Mode.KEY, KeyFile.KEY));
+    }
+    return mode;
+  }
+
+  Optional<Authority> authority() throws IOException {
+    return !isGiven() && Files.exists(authority.path())
+        ? Optional.of(new Authority(authority.read()))
+        : Optional.empty();
+  }
+
+  /** One that counts now, and is in its {@link #file}. */
+  Key key() throws IOException {
+    Optional<Key> had =
+        isGiven() || Files.exists(own.path()) ? Optional.of(own.read()) : Optional.empty();
+    Optional<Key> key =
+        options.token().isPresent() ? Optional.of(invited(options.token().get(), had)) : had;
+    if (key.isEmpty() && beginsAuthority()) {
+      authority.write(Authority.found(Instant.now()).key());
+      LOG.info("event=authority-made file={}", authority.path());
+    }
+    Optional<Authority> by = authority();
+    if (by.isPresent()) {
+      return issuedBy(by.get(), key);
+    }
+    return fitting(
+        key.orElseThrow(
+            () ->
+                new IOException(
+                    "this node has no key: %s. Only one with role dir and without --seed makes a cluster's first"
+                        .formatted(INVITE))));
+  }
+
+  private boolean beginsAuthority() {
+    return options.roles().contains(Role.DIR)
+        && options.seeds().isEmpty()
+        && Files.notExists(authority.path())
+        && Files.notExists(root.resolve(LEDGER));
+  }
+
+  /** Who has the authority needs nobody, however long it was away. */
+  private Key issuedBy(Authority by, Optional<Key> had) throws IOException {
+    Set<Role> roles = EnumSet.of(Role.DIR);
+    roles.addAll(options.roles());
+    Optional<Holder> was = had.flatMap(Key::holder);
+    if (was.filter(h -> h.roles().containsAll(roles)).isPresent() && isValid(had.get())) {
+      return had.get();
+    }
+    was.ifPresent(h -> roles.addAll(h.roles()));
+    Holder holder =
+        was.map(h -> new Holder(h.name(), roles, h.id()))
+            .orElseGet(() -> Holder.fresh(node.toString(), roles));
+    Key key = by.issue(holder, Instant.now(), lifetime());
+    own.write(key);
+    return key;
+  }
+
+  private static boolean isValid(Key key) {
+    return Key.whyInvalid(key.certificate(), Instant.now()).isEmpty();
+  }
+
+  private Key fitting(Key key) throws IOException {
+    Optional<String> invalid = Key.whyInvalid(key.certificate(), Instant.now());
+    if (invalid.isPresent()) {
+      throw new IOException(
+          "the key %s %s%s"
+              .formatted(own.path(), invalid.get(), isGiven() ? "" : "; for another " + INVITE));
+    }
+    Optional<Holder> unfit = key.holder().filter(h -> !h.roles().containsAll(options.roles()));
+    if (unfit.isPresent()) {
+      throw new IOException(
+          "the key %s is for %s, not for %s: %s for these roles"
+              .formatted(
+                  own.path(),
+                  Holder.kind(unfit.get().roles()),
+                  Holder.kind(options.roles()),
+                  INVITE));
+    }
+    return key;
+  }
+
+  /** A token may stay in the command line for ever. */
+  private Key invited(Token token, Optional<Key> had) throws IOException {
+    if (had.filter(k -> k.authorities().stream().noneMatch(token::isBy)).isPresent()) {
+      throw new IOException(
+          "the token is of another cluster than the key %s; for that cluster use another data directory"
+              .formatted(own.path()));
+    }
+    boolean canGoOn = had.isPresent() && (isValid(had.get()) || Files.exists(authority.path()));
+    if (canGoOn && Instant.now().isAfter(token.until())) {
+      return had.get();
+    }
+    try {
+      return fetch(token);
+    } catch (IOException e) {
+      if (!canGoOn) {
+        throw new IOException("cannot join: " + e.getMessage(), e);
+      }
+      LOG.debug("event=token-not-used", e);
+      return had.get();
+    }
+  }
+
+  /** The key comes last: who has that has the rest. */
+  private Key fetch(Token token) throws IOException {
+    if (!token.roles().containsAll(options.roles())) {
+      throw new IOException(
+          "the token is for %s, not for %s"
+              .formatted(Holder.kind(token.roles()), Holder.kind(options.roles())));
+    }
+    KeyPair pair = Key.pair();
+    Trust trust = new Trust(shown -> shown.stream().filter(token::isBy).toList(), holder -> false);
+    List<String> said =
+        Offices.ask(
+            token.office(),
+            trust,
+            Optional.empty(),
+            Clerk.JOIN,
+            token.secret(),
+            node.toString(),
+            OfficeWords.of(pair.getPublic()));
+    if (!said.get(1).isEmpty()) {
+      try {
+        authority.write(Pem.key(said.get(1)));
+      } catch (GeneralSecurityException e) {
+        throw new IOException("the authority that came cannot be read: " + e.getMessage(), e);
+      }
+    }
+    ledger(holder -> {}).add(said.subList(2, said.size()));
+    Key key = OfficeWords.key(pair, said.getFirst());
+    own.write(key);
+    return key;
+  }
+
+  Ledger ledger(Consumer<Holder> withdrawn) throws IOException {
+    Path file = root.resolve(LEDGER);
+    return new Ledger(
+        Files.exists(file) ? Files.readAllLines(file, StandardCharsets.ISO_8859_1) : List.of(),
+        text -> DurableFile.write(root, LEDGER, text),
+        withdrawn);
+  }
+}

@@ -1,0 +1,172 @@
+package io.troupe.node.runtime;
+
+import com.typesafe.config.Config;
+import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Key;
+import io.troupe.actors.security.Mode;
+import io.troupe.actors.security.Security;
+import io.troupe.node.keys.Authority;
+import io.troupe.node.keys.Clerk;
+import io.troupe.node.keys.Ledger;
+import io.troupe.node.keys.LedgerGossip;
+import io.troupe.node.keys.Office;
+import io.troupe.sharding.ClusterNode;
+import io.troupe.sharding.Registry;
+import io.troupe.sharding.security.LocalNodes;
+import io.troupe.sharding.security.Offices;
+import io.troupe.sharding.security.Probe;
+import io.troupe.sharding.security.Renewal;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.agrona.CloseHelper;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** What a running node does about keys: renews its own, keeps the ledger, and has an office. */
+final class NodeKeys implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(NodeKeys.class);
+
+  /** Settings by which a verb uses this node's key. */
+  private static final String ACCESS = "access.conf";
+
+  private final Path root;
+  private final Config config;
+  private final Enrolment enrolment;
+  private final Security security;
+  private final Optional<Ledger> ledger;
+  private final List<AutoCloseable> parts = new ArrayList<>();
+  private volatile int officePort;
+
+  private NodeKeys(
+      Path root, Config config, Enrolment enrolment, Security security, Optional<Ledger> ledger) {
+    this.root = root;
+    this.config = config;
+    this.enrolment = enrolment;
+    this.security = security;
+    this.ledger = ledger;
+  }
+
+  /** Before the node has a port. */
+  static NodeKeys of(NodeOptions options, DataDirectory data) throws IOException {
+    Enrolment enrolment = new Enrolment(options, data.root(), data.node());
+    Mode mode = enrolment.mode();
+    Security security = mode == Mode.NONE ? Security.NONE : Security.of(mode, enrolment.key());
+    Optional<Holder> self = security.key().flatMap(Key::holder);
+    Optional<Ledger> ledger = Optional.empty();
+    if (self.isPresent()) {
+      ledger = Optional.of(enrolment.ledger(security::withdraw));
+      ledger.get().issued(self.get());
+    }
+    return new NodeKeys(data.root(), options.config(), enrolment, security, ledger);
+  }
+
+  Security security() {
+    return security;
+  }
+
+  /** 0 where it has none. */
+  int officePort() {
+    return officePort;
+  }
+
+  /**
+   * Before the node is a member: it may wait for others for longer than its key lasts, and these
+   * may have to be invited first.
+   */
+  void start(ActorSystem<?> system) throws IOException {
+    String address = ClusterNode.addressOf(system);
+    warnIfOpen(address);
+    if (security.mode() == Mode.NONE) {
+      forgetAccess(address);
+      return;
+    }
+    Optional<Authority> authority = enrolment.authority();
+    Duration lifetime = enrolment.lifetime();
+    parts.add(
+        Renewal.start(
+            security,
+            enrolment.file(),
+            holder ->
+                authority.isPresent()
+                    ? Optional.of(authority.get().issue(holder, Instant.now(), lifetime))
+                    : Offices.renew(Registry.get(system).view(), security)));
+    String office = "";
+    if (ledger.isPresent()) {
+      LedgerGossip gossip = LedgerGossip.start(system, ledger.get());
+      parts.add(gossip);
+      if (authority.isPresent()) {
+        Office opened =
+            Office.open(
+                address,
+                security,
+                new Clerk(authority.get(), ledger.get(), gossip, lifetime, InstantSource.system()));
+        parts.add(opened);
+        officePort = opened.port();
+        office = opened.address();
+      }
+    }
+    noteAccess(address, LocalNodes.text(security.mode(), enrolment.file(), office));
+    if (!office.isEmpty()) {
+      LOG.info("address={} event=office-open", office);
+    }
+  }
+
+  private void warnIfOpen(String address) {
+    InetAddress host = ClusterNode.socket(address).getAddress();
+    boolean isLocal = host != null && host.isLoopbackAddress();
+    if (security.mode().takesPlain() && (Mode.of(config).isPresent() || !isLocal)) {
+      LOG.warn(
+          "security={} event=open-to-all hint=\"whoever reaches {} can read and change everything; {} = tls closes the cluster, see docs/security.md\"",
+          security.mode().label(),
+          address,
+          Mode.KEY);
+    }
+  }
+
+  /** A full disk, or a user without a home, does not keep a node from starting. */
+  private void noteAccess(String address, String text) {
+    for (Path file :
+        List.of(root.resolve(ACCESS), LocalNodes.file(config, address).toAbsolutePath())) {
+      try {
+        Path directory = Files.createDirectories(file.resolveSibling(".").normalize());
+        DurableFile.write(directory, String.valueOf(file.getFileName()), text);
+      } catch (IOException e) {
+        LOG.info("file={} event=not-written cause=\"{}\"", file, e.toString());
+      }
+    }
+  }
+
+  private void forgetAccess(String address) {
+    try {
+      Files.deleteIfExists(LocalNodes.file(config, address));
+      Files.deleteIfExists(root.resolve(ACCESS));
+    } catch (IOException e) {
+      LOG.debug("event=access-not-forgotten", e);
+    }
+  }
+
+  /** Why a node has not been let in, where keys are why. */
+  Optional<String> whyRefused(List<String> seeds) {
+    return seeds.stream()
+        .flatMap(
+            seed ->
+                Probe.whyRefused(
+                    seed, security, "start this node with --join and a token of troupe invite")
+                    .stream())
+        .findFirst();
+  }
+
+  @Override
+  public void close() {
+    CloseHelper.quietCloseAll(parts.reversed());
+  }
+}

@@ -1,0 +1,93 @@
+package io.troupe.node.it;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.security.KeyFile;
+import io.troupe.gateway.client.TroupeClient;
+import io.troupe.testkit.Eventually;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
+
+/** Nodes that are processes and have keys, and verbs of their operator. Close ends them. */
+final class ClosedCluster implements AutoCloseable {
+  private final Path dir;
+  private final String head = "127.0.0.1:" + FreePort.find();
+  private final List<TroupeProcess> running = new CopyOnWriteArrayList<>();
+
+  /** Everything lies in that directory. */
+  ClosedCluster(Path dir) throws IOException {
+    this.dir = dir;
+  }
+
+  /** Address of the first node. */
+  String head() {
+    return head;
+  }
+
+  /** Starts anything as the operator, and returns when it has said that. */
+  TroupeProcess start(String mark, String words) throws IOException {
+    return startAs("operator", mark, words);
+  }
+
+  /** As somebody who has no node. */
+  TroupeProcess stranger(String mark, String words) throws IOException {
+    return startAs("stranger", mark, words);
+  }
+
+  private TroupeProcess startAs(String user, String mark, String words) throws IOException {
+    List<String> args = new ArrayList<>(List.of(words.strip().split(" +", -1)));
+    args.add("-Dtroupe.tls.local-nodes=" + dir.resolve(user));
+    TroupeProcess p = TroupeProcess.start(mark, args);
+    running.add(p);
+    return p;
+  }
+
+  TroupeProcess startHead(String mark, String more) throws IOException {
+    return start(
+        mark,
+        "node --roles dir,mrc --data %s --port %s %s"
+            .formatted(dir.resolve("head"), head.split(":", -1)[1], more));
+  }
+
+  TroupeProcess node(String name, String more) throws IOException {
+    return start("is running", "node --data %s %s".formatted(dir.resolve(name), more));
+  }
+
+  /** The line of a verb that has the mark. */
+  String verb(String mark, String words) throws IOException {
+    try (TroupeProcess p = start(mark, words + " --node " + head)) {
+      return p.readyLine();
+    }
+  }
+
+  String invite(String roles) throws IOException {
+    return verb("troupe1.", "invite --roles " + roles);
+  }
+
+  Path createClient(String name) throws IOException {
+    Path key = dir.resolve(name + ".pem");
+    verb("The key of", "client create %s --out %s".formatted(name, key));
+    return key;
+  }
+
+  /** Again where a busy machine has taken too long. */
+  TroupeClient connect(Path key) {
+    Config config =
+        ConfigFactory.parseMap(
+            Map.of(KeyFile.KEY, key.toString(), "troupe.gateway.metadata-timeout", "10s"));
+    List<TroupeClient> made = new ArrayList<>();
+    Eventually.holds(
+        "connected", Duration.ofMinutes(2), () -> made.add(TroupeClient.connect(head, config)));
+    return made.getFirst();
+  }
+
+  @Override
+  public void close() {
+    running.forEach(TroupeProcess::close);
+  }
+}

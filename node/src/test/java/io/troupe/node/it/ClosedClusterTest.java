@@ -1,0 +1,175 @@
+package io.troupe.node.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.troupe.actors.errors.FsException;
+import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.KeyFile;
+import io.troupe.actors.security.Pem;
+import io.troupe.gateway.client.TroupeClient;
+import io.troupe.gateway.client.TroupeFile;
+import io.troupe.gateway.client.TroupeVolume;
+import io.troupe.node.keys.Authority;
+import io.troupe.node.keys.TestKeys;
+import io.troupe.testkit.Eventually;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Keys as operators and strangers meet them, with real processes. */
+@Timeout(600)
+final class ClosedClusterTest {
+  private static final String TLS = "-Dtroupe.security=tls";
+  private static final Duration LIMIT = Duration.ofMinutes(2);
+
+  @TempDir Path dir;
+
+  private static <T> T get(CompletionStage<T> stage) {
+    return stage.toCompletableFuture().join();
+  }
+
+  private static void writesAndReads(TroupeVolume volume, String path) {
+    byte[] bytes = new byte[1 << 20];
+    new Random(path.hashCode()).nextBytes(bytes);
+    ByteBuffer read = ByteBuffer.allocate(bytes.length);
+    try (TroupeFile file = get(volume.create(path))) {
+      get(file.write(ByteBuffer.wrap(bytes), 0));
+      get(file.flush());
+      get(file.read(read, 0));
+    }
+    assertThat(read.array()).isEqualTo(bytes);
+  }
+
+  private static void saysOnce(TroupeProcess node, String cause) {
+    Eventually.holds(cause, LIMIT, () -> node.output().contains(cause));
+    assertThat(node.output()).containsOnlyOnce(cause).doesNotContain("\tat ");
+  }
+
+  @Test
+  void letsInWhoWasInvitedUntilThatIsWithdrawn() throws IOException {
+    try (ClosedCluster cluster = new ClosedCluster(dir)) {
+      TroupeProcess head = cluster.startHead("is running", TLS);
+      String token = cluster.invite("osd");
+      assertThat(cluster.node("osd", "--port 0 --join " + token).readyLine()).contains("roles osd");
+      cluster.verb("volume home", "mkvol home");
+
+      try (TroupeClient laptop = cluster.connect(cluster.createClient("laptop"))) {
+        TroupeVolume home = get(laptop.openVolume("home"));
+        writesAndReads(home, "/before");
+
+        cluster.verb("is withdrawn", "key withdraw laptop");
+
+        assertThatThrownBy(() -> get(home.create("/after"))).hasCauseInstanceOf(FsException.class);
+      }
+      saysOnce(head, "the key of client laptop was withdrawn");
+      assertThat(
+              cluster
+                  .stranger(
+                      "troupe: ",
+                      "node --port 0 --data %s --join %s".formatted(dir.resolve("late"), token))
+                  .output())
+          .isEqualTo(
+              "troupe: cannot join: the token was used before, or has expired; troupe invite makes another");
+      assertThat(cluster.stranger("troupe: ", "status --node " + cluster.head()).readyLine())
+          .contains("lets nobody in without a key; troupe client create");
+      saysOnce(head, "a process without a key has tried to connect");
+    }
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+  void saysOnBothSidesWhyItRefuses() throws IOException {
+    try (ClosedCluster cluster = new ClosedCluster(dir)) {
+      TroupeProcess head = cluster.startHead("is running", TLS);
+      Path withdrawn = cluster.createClient("gone");
+      cluster.verb("is withdrawn", "key withdraw gone");
+      head.kill();
+      head = cluster.startHead("is running", ""); // closed by its key alone
+      Authority authority = new Authority(new KeyFile(dir.resolve("head/authority.pem")).read());
+      Path old = dir.resolve("old.pem");
+      new KeyFile(old)
+          .write(
+              authority.issue(
+                  Holder.fresh("old", Set.of()),
+                  Instant.now().minusSeconds(100),
+                  Duration.ofSeconds(50)));
+      Path foreign = dir.resolve("foreign.pem");
+      new KeyFile(foreign).write(new TestKeys().client("stranger"));
+      Path ours = Files.writeString(dir.resolve("ours.pem"), Pem.of(authority.key().chain()));
+      String status = "status --node " + cluster.head() + " --key ";
+
+      assertThat(cluster.stranger("troupe: ", status + withdrawn).readyLine())
+          .contains("was withdrawn");
+      assertThat(cluster.stranger("troupe: ", status + old).readyLine()).contains("has expired at");
+      assertThat(cluster.stranger("troupe: ", status + foreign).readyLine())
+          .contains("is of another cluster");
+      assertThat(
+              cluster
+                  .stranger("troupe: ", status + foreign + " -Dtroupe.tls.authorities=" + ours)
+                  .readyLine())
+          .contains("the key of this process is refused");
+      assertThat(
+              cluster
+                  .stranger(
+                      "troupe: ",
+                      "node --roles osd --port 0 --data %s --seed %s -Dtroupe.node.join-timeout=5s"
+                          .formatted(dir.resolve("osd"), cluster.head()))
+                  .readyLine())
+          .contains("lets nobody in without a key; start this node with --join");
+
+      saysOnce(head, "the key of client gone was withdrawn");
+      saysOnce(head, "the key of client stranger is of another cluster");
+      saysOnce(head, "a process without a key has tried to connect");
+    }
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+  void keysRenewThemselvesAlsoWithoutTheFirstNode() throws Exception {
+    String all = " -Dtroupe.directory.replicas=3 -Dtroupe.tls.lifetime=60s";
+    try (ClosedCluster cluster = new ClosedCluster(dir)) {
+      TroupeProcess head = cluster.startHead("event=office-open", TLS + all);
+      cluster.start(
+          "event=office-open",
+          "node --port 0 --data %s --join %s %s"
+              .formatted(dir.resolve("b"), cluster.invite("dir,mrc"), all));
+      cluster.node("c", "--port 0 --join " + cluster.invite("dir,mrc") + all);
+      cluster.node("osd", "--port 0 --join " + cluster.invite("osd"));
+      cluster.verb("volume home", "mkvol home --metadata-replicas 3");
+      Path key = cluster.createClient("laptop");
+      try (TroupeClient laptop = cluster.connect(key)) {
+        TroupeVolume home = get(laptop.openVolume("home"));
+        writesAndReads(home, "/before");
+
+        head.kill();
+
+        Instant killed = Instant.now();
+        for (Path file : List.of(key, dir.resolve("osd/key.pem"), dir.resolve("b/key.pem"))) {
+          Eventually.holds(
+              file + " is renewed",
+              LIMIT,
+              () ->
+                  new KeyFile(file)
+                      .read()
+                      .certificate()
+                      .getNotAfter()
+                      .toInstant()
+                      .isAfter(killed.plusSeconds(65)));
+        }
+        writesAndReads(home, "/after");
+      }
+    }
+  }
+}

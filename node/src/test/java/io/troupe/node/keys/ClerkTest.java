@@ -1,0 +1,141 @@
+package io.troupe.node.keys;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Key;
+import io.troupe.actors.security.Pem;
+import io.troupe.sharding.security.OfficeWords;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.junit.jupiter.api.Test;
+
+final class ClerkTest {
+  private static final Clerk.Place PLACE = new Clerk.Place("[::1]:2551", 40_000);
+  private static final Optional<Holder> DIR = Optional.of(Holder.fresh("head", Set.of(Role.DIR)));
+  private static final String PUBLIC = OfficeWords.of(Key.pair().getPublic());
+
+  private final TestKeys keys = new TestKeys();
+  private final List<Holder> withdrawn = new ArrayList<>();
+  private Instant now = Instant.now();
+  private boolean isDiskFull;
+  private String stored = "";
+  private final Ledger ledger = new Ledger(List.of(), this::store, withdrawn::add);
+  private final Clerk clerk =
+      new Clerk(keys.authority(), ledger, () -> true, Duration.ofDays(90), () -> now);
+
+  private void store(String text) throws IOException {
+    if (isDiskFull) {
+      throw new IOException("No space left on device");
+    }
+    stored = text;
+  }
+
+  private List<String> ask(Optional<Holder> caller, String... words) throws Exception {
+    return clerk.answer(PLACE, caller, List.of(words));
+  }
+
+  private Token invite(String roles) throws Exception {
+    return Token.decode(ask(DIR, Clerk.INVITE, roles, "60").getFirst());
+  }
+
+  private List<String> join(Token token) throws Exception {
+    return ask(Optional.empty(), Clerk.JOIN, token.secret(), "new", PUBLIC);
+  }
+
+  private static Holder holder(List<String> answer) throws Exception {
+    return Holder.of(Pem.certificates(answer.getFirst()).getFirst()).orElseThrow();
+  }
+
+  @Test
+  void aTokenTellsWhereToGoAndWhomToBelieve() throws Exception {
+    Token token = invite("mrc osd");
+
+    assertThat(token.office()).isEqualTo("[::1]:40000");
+    assertThat(token.roles()).containsExactlyInAnyOrder(Role.MRC, Role.OSD);
+    assertThat(token.isBy(keys.authority().key().certificate())).isTrue();
+    assertThat(token.isBy(new TestKeys().authority().key().certificate())).isFalse();
+    assertThat(Token.decode(token.encode().replaceAll("(.{40})", "$1\r\n "))).isEqualTo(token);
+    for (int end = 0; end < token.encode().length(); end++) {
+      String cut = token.encode().substring(0, end);
+      assertThatThrownBy(() -> Token.decode(cut)).hasMessageContaining("no whole token");
+    }
+  }
+
+  @Test
+  void aTokenCountsOnceAndForItsTime() throws Exception {
+    Token used = invite("osd");
+    Token late = invite("osd");
+
+    assertThat(holder(join(used)).roles()).containsExactly(Role.OSD);
+    assertThatThrownBy(() -> join(used)).hasMessageContaining("used before");
+    now = now.plusSeconds(61);
+    assertThatThrownBy(() -> join(late)).hasMessageContaining("expired");
+  }
+
+  @Test
+  void onlyNodesWithRoleDirGetTheAuthority() throws Exception {
+    assertThat(join(invite("mrc osd gateway")).get(1)).isEmpty();
+    assertThat(Pem.key(join(invite("dir")).get(1))).isEqualTo(keys.authority().key());
+  }
+
+  @Test
+  void othersCanOnlyRenewWhatTheyHave() throws Exception {
+    Optional<Holder> osd = Optional.of(holder(join(invite("osd"))));
+    Optional<Holder> client = Optional.of(holder(ask(DIR, Clerk.CREATE, "laptop", PUBLIC)));
+
+    for (Optional<Holder> caller : List.of(osd, client, Optional.<Holder>empty())) {
+      assertThatThrownBy(() -> ask(caller, Clerk.INVITE, "dir", "60"))
+          .hasMessageContaining("takes");
+      assertThatThrownBy(() -> ask(caller, Clerk.CREATE, "x", PUBLIC))
+          .hasMessageContaining("takes");
+      assertThatThrownBy(() -> ask(caller, Clerk.WITHDRAW, "laptop")).hasMessageContaining("takes");
+      assertThatThrownBy(() -> ask(caller, Clerk.LIST)).hasMessageContaining("takes");
+    }
+    assertThat(holder(ask(client, OfficeWords.RENEW, PUBLIC))).isEqualTo(client.orElseThrow());
+    assertThatThrownBy(() -> ask(Optional.empty(), OfficeWords.RENEW, PUBLIC))
+        .hasMessageContaining("takes a key");
+  }
+
+  @Test
+  void aNameCannotSayMoreThanAName() {
+    assertThatThrownBy(() -> ask(DIR, Clerk.CREATE, "x,OU=dir", PUBLIC))
+        .hasMessageContaining("a name has");
+  }
+
+  @Test
+  void aNameIsFreeAgainWhenItsKeyIsWithdrawnWhichThatStays() throws Exception {
+    Holder first = holder(ask(DIR, Clerk.CREATE, "laptop", PUBLIC));
+    assertThatThrownBy(() -> ask(DIR, Clerk.CREATE, "laptop", PUBLIC))
+        .hasMessageContaining("has a key");
+
+    ask(DIR, Clerk.WITHDRAW, "laptop");
+    Holder second = holder(ask(DIR, Clerk.CREATE, "laptop", PUBLIC));
+
+    assertThat(withdrawn).containsExactly(first);
+    List<Holder> afterRestart = new ArrayList<>();
+    assertThat(
+            Ledger.entries(
+                new Ledger(stored.lines().toList(), text -> {}, afterRestart::add).lines()))
+        .containsExactlyInAnyOrder(new Ledger.Entry(first, true), new Ledger.Entry(second, false));
+    assertThat(afterRestart).containsExactly(first);
+  }
+
+  @Test
+  void issuesNoKeyThatItCannotNote() throws Exception {
+    Token token = invite("osd");
+
+    isDiskFull = true;
+    assertThatThrownBy(() -> join(token)).isInstanceOf(IOException.class);
+    isDiskFull = false;
+
+    assertThat(holder(join(token)).name()).isEqualTo("new");
+  }
+}

@@ -1,0 +1,216 @@
+package io.troupe.node.keys;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.StreamEndpoint;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.security.Key;
+import io.troupe.actors.security.Mode;
+import io.troupe.actors.security.Security;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.ObjectStreamClient;
+import io.troupe.actors.stream.ObjectStreamServer;
+import io.troupe.actors.stream.Responder;
+import io.troupe.actors.stream.StreamSettings;
+import io.troupe.actors.stream.Transfer;
+import io.troupe.node.config.Configuration;
+import io.troupe.sharding.ClusterNode;
+import io.troupe.testkit.Eventually;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.net.DatagramPacket;
+import java.net.DatagramSocket;
+import java.net.InetAddress;
+import java.net.SocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.agrona.CloseHelper;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Object streams as between hosts, with somebody on the way who reads and changes datagrams. */
+@Timeout(120)
+final class EncryptedStreamsTest {
+  private static final TestKeys KEYS = new TestKeys();
+  private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 3);
+  private static final String TEXT = "what nobody else is to read. ";
+  private static final Duration LIMIT = Duration.ofSeconds(60);
+
+  private final Map<Long, byte[]> stored = new ConcurrentHashMap<>();
+  private final List<AutoCloseable> open = new ArrayList<>();
+  private final AtomicBoolean changesNext = new AtomicBoolean();
+  private volatile boolean hasRead;
+
+  @AfterEach
+  void close() {
+    CloseHelper.closeAll(open.reversed());
+  }
+
+  private static StreamSettings settings(Security security) {
+    Config all = Configuration.load(Optional.empty(), Map.of(), ConfigFactory.empty());
+    return StreamSettings.of(all.getConfig("troupe.stream"), security);
+  }
+
+  private ObjectStreamClient client(Security security) {
+    ObjectStreamClient client = ObjectStreamClient.start(settings(security));
+    open.add(client);
+    return client;
+  }
+
+  private StreamEndpoint osd(Security security) throws IOException {
+    ObjectStreamServer server =
+        ObjectStreamServer.start(settings(security), "127.0.0.1", this::serve);
+    open.add(server);
+    DatagramSocket way = new DatagramSocket(0, InetAddress.getLoopbackAddress());
+    way.setReceiveBufferSize(4 << 20);
+    open.add(way);
+    Thread.ofPlatform()
+        .daemon()
+        .start(() -> relay(way, ClusterNode.socket(server.endpoint().udp())));
+    return new StreamEndpoint(
+        "elsewhere", server.endpoint().driverDirectory(), "127.0.0.1:" + way.getLocalPort());
+  }
+
+  private void serve(ObjectRequest r, MemorySegment payload, Responder responder) {
+    if (!responder.begin()) {
+      return;
+    }
+    if (r.kind() == ObjectRequest.Kind.WRITE) {
+      stored.put(r.object(), payload.toArray(ValueLayout.JAVA_BYTE));
+      responder.ok(MemorySegment.NULL, 1);
+    } else {
+      responder.ok(MemorySegment.ofArray(Objects.requireNonNull(stored.get(r.object()))), 1);
+    }
+  }
+
+  /** Until it is closed. */
+  private void relay(DatagramSocket way, SocketAddress osd) {
+    byte[] bytes = new byte[1 << 16];
+    SocketAddress client = osd;
+    while (!way.isClosed()) {
+      try {
+        DatagramPacket p = new DatagramPacket(bytes, bytes.length);
+        way.receive(p);
+        boolean isAnswer = p.getSocketAddress().equals(osd);
+        client = isAnswer ? client : p.getSocketAddress();
+        if (new String(bytes, 0, p.getLength(), StandardCharsets.ISO_8859_1).contains(TEXT)) {
+          hasRead = true;
+        }
+        if (p.getLength() > 4000 && changesNext.getAndSet(false)) {
+          bytes[3000] ^= 1;
+        }
+        p.setSocketAddress(isAnswer ? client : osd);
+        way.send(p);
+      } catch (IOException e) {
+        client = osd;
+      }
+    }
+  }
+
+  private static byte[] content(int length) {
+    return Arrays.copyOf(
+        TEXT.repeat(length / TEXT.length() + 1).getBytes(StandardCharsets.UTF_8), length);
+  }
+
+  private static boolean does(
+      ObjectStreamClient client,
+      StreamEndpoint osd,
+      ObjectRequest.Kind kind,
+      long object,
+      byte[] bytes) {
+    ObjectRequest request = new ObjectRequest(kind, FILE, object, 0, bytes.length, 0, 1);
+    return client.transfer(osd, request, MemorySegment.ofArray(bytes)).toCompletableFuture().join()
+        instanceof Result.Ok<Transfer>;
+  }
+
+  private static boolean writes(
+      ObjectStreamClient client, StreamEndpoint osd, long object, int length) {
+    return does(client, osd, ObjectRequest.Kind.WRITE, object, content(length));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"TLS,TLS,false", "PREFER,ACCEPT,false", "ACCEPT,PREFER,true"})
+  void carriesObjectsBothWays(Mode ofClient, Mode ofOsd, boolean isReadable) throws IOException {
+    StreamEndpoint osd = osd(KEYS.security(ofOsd));
+    ObjectStreamClient client = client(KEYS.security(ofClient));
+
+    // Around the ends of records, and more than a term of Aeron in all.
+    IntStream.concat(
+            IntStream.of(1, 4096, 16_254, 16_255, 16_256, 16_272, 16_273),
+            IntStream.range(0, 20).map(i -> (1 << 20) - i))
+        .parallel()
+        .forEach(
+            length -> {
+              byte[] read = new byte[length];
+              Eventually.holds("written", LIMIT, () -> writes(client, osd, length, length));
+              Eventually.holds(
+                  "read", LIMIT, () -> does(client, osd, ObjectRequest.Kind.READ, length, read));
+              assertThat(read).isEqualTo(content(length));
+            });
+
+    assertThat(hasRead).isEqualTo(isReadable);
+  }
+
+  @Test
+  void whatWasChangedOnItsWayIsNotStoredAndAnotherConnectionFollows() throws IOException {
+    StreamEndpoint osd = osd(KEYS.security(Mode.TLS));
+    ObjectStreamClient client = client(KEYS.security(Mode.TLS));
+    Eventually.holds("connected", LIMIT, () -> writes(client, osd, 0, 1));
+
+    changesNext.set(true);
+
+    assertThat(writes(client, osd, 1, 65_536)).isFalse();
+    assertThat(stored).doesNotContainKey(1L);
+    Eventually.holds("written again", LIMIT, () -> writes(client, osd, 1, 65_536));
+    assertThat(stored.get(1L)).isEqualTo(content(65_536));
+  }
+
+  @Test
+  void servesNobodyWithoutAKeyThatCounts() throws IOException {
+    Security ofOsd = KEYS.security(Mode.TLS);
+    StreamEndpoint osd = osd(ofOsd);
+    Key key = KEYS.client("laptop");
+    Key foreign = new TestKeys().client("stranger");
+    ObjectStreamClient member = client(Security.of(Mode.TLS, key));
+    Eventually.holds("written", LIMIT, () -> writes(member, osd, 0, 100));
+
+    ofOsd.withdraw(key.holder().orElseThrow());
+
+    for (ObjectStreamClient client :
+        List.of(
+            member,
+            client(Security.NONE),
+            client(
+                Security.of(
+                    Mode.TLS, new Key(foreign.secret(), foreign.chain(), key.authorities()))))) {
+      byte[] read = new byte[100];
+      assertThat(does(client, osd, ObjectRequest.Kind.READ, 0, read)).isFalse();
+      assertThat(read).containsOnly(0);
+    }
+    assertThat(
+            PosixFilePermissions.toString(
+                Files.getPosixFilePermissions(Path.of(osd.driverDirectory()))))
+        .isEqualTo("rwx------");
+  }
+}

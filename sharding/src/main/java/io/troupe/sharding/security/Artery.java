@@ -1,0 +1,68 @@
+package io.troupe.sharding.security;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.security.Mode;
+import io.troupe.actors.security.Security;
+import java.util.Map;
+import javax.net.ssl.SSLEngine;
+import javax.net.ssl.SSLSession;
+import org.apache.pekko.actor.BootstrapSetup;
+import org.apache.pekko.actor.setup.ActorSystemSetup;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.remote.artery.tcp.SSLEngineProvider;
+import org.apache.pekko.remote.artery.tcp.SSLEngineProviderSetup;
+import scala.Option;
+
+/** Has Pekko make and take its connections as a {@link Security} says. */
+public final class Artery implements SSLEngineProvider {
+  private static final String TRANSPORT = "pekko.remote.artery.transport";
+
+  private final Security security;
+
+  private Artery(Security security) {
+    this.security = security;
+  }
+
+  /** What an ActorSystem is made of. */
+  public static ActorSystemSetup setup(Config config, Security security) {
+    if (security.mode() == Mode.NONE) {
+      return ActorSystemSetup.create(BootstrapSetup.create(config));
+    }
+    return ActorSystemSetup.create(
+        BootstrapSetup.create(
+            ConfigFactory.parseMap(Map.of(TRANSPORT, "tls-tcp")).withFallback(config)),
+        SSLEngineProviderSetup.create(system -> new Artery(security)),
+        security);
+  }
+
+  /**
+   * Whether connections beside the cluster's give nothing away. They would where somebody has
+   * encrypted these by settings of Pekko alone.
+   */
+  public static boolean allowsLinks(ActorSystem<?> system) {
+    return Security.of(system).mode() != Mode.NONE
+        || system.settings().config().getString(TRANSPORT).equals("tcp");
+  }
+
+  @Override
+  public SSLEngine createServerSSLEngine(String host, int port) {
+    return security.engine(false);
+  }
+
+  @Override
+  public SSLEngine createClientSSLEngine(String host, int port) {
+    return security.engine(true);
+  }
+
+  /** The engine has done that. */
+  @Override
+  public Option<Throwable> verifyClientSession(String host, SSLSession session) {
+    return Option.empty();
+  }
+
+  @Override
+  public Option<Throwable> verifyServerSession(String host, SSLSession session) {
+    return Option.empty();
+  }
+}

@@ -1,0 +1,48 @@
+package io.troupe.sharding.security;
+
+import io.troupe.actors.security.Key;
+import io.troupe.actors.security.Trust;
+import io.troupe.sharding.ClusterNode;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Optional;
+import javax.net.ssl.SSLSocket;
+import org.agrona.CloseHelper;
+
+/** A connection of TLS that this process makes and waits for. */
+final class Call implements AutoCloseable {
+  private final SSLSocket socket;
+
+  private Call(SSLSocket socket) {
+    this.socket = socket;
+  }
+
+  /**
+   * Connects; the handshake is still to come.
+   *
+   * @param limit of each wait
+   */
+  static Call to(String hostPort, Trust trust, Optional<Key> own, Duration limit)
+      throws IOException {
+    SSLSocket socket = (SSLSocket) trust.context(own).getSocketFactory().createSocket();
+    try {
+      socket.setSSLParameters(Trust.parameters());
+      socket.setSoTimeout((int) limit.toMillis());
+      socket.setTcpNoDelay(true);
+      socket.connect(ClusterNode.socket(hostPort), (int) limit.toMillis());
+      return new Call(socket);
+    } catch (IOException | RuntimeException e) {
+      socket.close();
+      throw e;
+    }
+  }
+
+  SSLSocket socket() {
+    return socket;
+  }
+
+  @Override
+  public void close() {
+    CloseHelper.quietClose(socket);
+  }
+}

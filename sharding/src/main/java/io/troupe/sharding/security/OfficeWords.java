@@ -1,0 +1,75 @@
+package io.troupe.sharding.security;
+
+import io.troupe.actors.security.Key;
+import io.troupe.actors.security.Pem;
+import java.io.BufferedInputStream;
+import java.io.BufferedOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.security.GeneralSecurityException;
+import java.security.KeyFactory;
+import java.security.KeyPair;
+import java.security.PublicKey;
+import java.security.spec.X509EncodedKeySpec;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+
+/**
+ * What is said to an office, and by it: their number as an int, then each as by {@code writeUTF}.
+ */
+public final class OfficeWords {
+  /** The first of an answer; else that is {@link #NO}, and the second says why. */
+  public static final String YES = "yes";
+
+  public static final String NO = "no";
+
+  /** Asks for a certificate of the next word, a public key, for who is calling. */
+  public static final String RENEW = "renew";
+
+  private OfficeWords() {}
+
+  public static void write(List<String> words, OutputStream to) throws IOException {
+    DataOutputStream out = new DataOutputStream(new BufferedOutputStream(to));
+    out.writeInt(words.size());
+    for (String word : words) {
+      out.writeUTF(word);
+    }
+    out.flush();
+  }
+
+  /** At least one. */
+  public static List<String> read(InputStream from, int most) throws IOException {
+    DataInputStream in = new DataInputStream(new BufferedInputStream(from));
+    int count = in.readInt();
+    if (count < 1 || count > most) {
+      throw new IOException(count + " words");
+    }
+    List<String> words = new ArrayList<>();
+    while (words.size() < count) {
+      words.add(in.readUTF());
+    }
+    return words;
+  }
+
+  public static String of(PublicKey key) {
+    return Base64.getEncoder().encodeToString(key.getEncoded());
+  }
+
+  public static PublicKey publicKey(String word) throws GeneralSecurityException {
+    return KeyFactory.getInstance("EC")
+        .generatePublic(new X509EncodedKeySpec(Base64.getDecoder().decode(word)));
+  }
+
+  /** Of a pair whose public key was sent, and the chain that came for it. */
+  public static Key key(KeyPair pair, String chain) throws IOException {
+    try {
+      return new Key(pair.getPrivate(), Pem.certificates(chain));
+    } catch (GeneralSecurityException e) {
+      throw new IOException("the certificate that came cannot be read: " + e.getMessage(), e);
+    }
+  }
+}

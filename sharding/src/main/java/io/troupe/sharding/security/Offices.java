@@ -1,0 +1,88 @@
+package io.troupe.sharding.security;
+
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.security.Causes;
+import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Key;
+import io.troupe.actors.security.Security;
+import io.troupe.actors.security.Trust;
+import java.io.EOFException;
+import java.io.IOException;
+import java.net.ConnectException;
+import java.security.KeyPair;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import javax.net.ssl.SSLException;
+
+/** Calls to an office: where a node with role dir issues keys. They block. */
+public final class Offices {
+  private static final Duration LIMIT = Duration.ofSeconds(15);
+  private static final int MOST_WORDS = 1 << 20;
+
+  private Offices() {}
+
+  /**
+   * Asks one.
+   *
+   * @return the words behind its yes
+   * @throws IOException with a line that says why not
+   */
+  public static List<String> ask(String office, Trust trust, Optional<Key> own, String... words)
+      throws IOException {
+    List<String> answer;
+    try (Call call = Call.to(office, trust, own, LIMIT)) {
+      call.socket().startHandshake();
+      if (trust.holder().filter(Holder::hasAuthority).isEmpty()) {
+        throw new IOException("who answers there is no node with role dir");
+      }
+      OfficeWords.write(List.of(words), call.socket().getOutputStream());
+      answer = OfficeWords.read(call.socket().getInputStream(), MOST_WORDS);
+    } catch (IOException e) {
+      throw new IOException(
+          "no answer of the office at %s: %s"
+              .formatted(office, trust.refusal().orElseGet(() -> why(e))),
+          e);
+    }
+    if (!answer.getFirst().equals(OfficeWords.YES)) {
+      throw new IOException(answer.getLast());
+    }
+    return answer.subList(1, answer.size());
+  }
+
+  private static String why(IOException e) {
+    return switch (e) {
+      case ConnectException c -> "nobody listens; its node has ended, or was started anew since";
+      case EOFException f -> "it has hung up";
+      case SSLException s -> Causes.of(s).orElse(String.valueOf(s.getMessage()));
+      default -> String.valueOf(e.getMessage());
+    };
+  }
+
+  /** Has whichever office renew a key; empty while none is known. */
+  public static Optional<Key> renew(DirectoryView view, Security security) throws IOException {
+    List<String> offices =
+        view.services().stream()
+            .filter(s -> s.online() && s.record().officePort() != 0)
+            .map(s -> s.record().host() + ":" + s.record().officePort())
+            .toList();
+    for (String office : offices) {
+      KeyPair pair = Key.pair();
+      try {
+        List<String> said =
+            ask(
+                office,
+                security.trust(),
+                security.key(),
+                OfficeWords.RENEW,
+                OfficeWords.of(pair.getPublic()));
+        return Optional.of(OfficeWords.key(pair, said.getFirst()));
+      } catch (IOException e) {
+        if (office.equals(offices.getLast())) {
+          throw e;
+        }
+      }
+    }
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,131 @@
+package io.troupe.sharding.security;
+
+import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Key;
+import io.troupe.actors.security.KeyFile;
+import io.troupe.actors.security.Security;
+import java.io.IOException;
+import java.security.cert.X509Certificate;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps the key of a process fresh, on a thread of its own: takes another one that somebody has put
+ * into its file, and has one that the cluster has issued renewed when a third of its time is over.
+ */
+public final class Renewal implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Renewal.class);
+
+  /** A certificate counts from so long before it is issued: the clock of a client may be late. */
+  public static final Duration BACKDATED = Duration.ofDays(1);
+
+  private static final Duration LOOK = Duration.ofSeconds(1);
+  private static final Duration LONGEST_PAUSE = Duration.ofHours(1);
+  private static final Duration END_LIMIT = Duration.ofSeconds(5);
+  private static final int TRIES_A_LIFETIME = 30;
+
+  /** Who renews. */
+  public interface Issuer {
+    /** Empty where there is nobody to do so now. */
+    Optional<Key> renew(Holder holder) throws IOException;
+  }
+
+  private final Security security;
+  private final KeyFile file;
+  private final Issuer issuer;
+  private final CountDownLatch closed = new CountDownLatch(1);
+  private final Thread thread = Thread.ofPlatform().daemon().name("key").unstarted(this::run);
+  private List<Long> stamp = List.of();
+  private Instant notBefore = Instant.EPOCH;
+
+  private Renewal(Security security, KeyFile file, Issuer issuer) {
+    this.security = security;
+    this.file = file;
+    this.issuer = issuer;
+  }
+
+  public static Renewal start(Security security, KeyFile file, Issuer issuer) {
+    Renewal renewal = new Renewal(security, file, issuer);
+    renewal.thread.start();
+    return renewal;
+  }
+
+  private static Duration lifetime(X509Certificate c) {
+    return Duration.between(
+        c.getNotBefore().toInstant().plus(BACKDATED), c.getNotAfter().toInstant());
+  }
+
+  /** Of a certificate that the cluster has issued. */
+  public static boolean isDue(X509Certificate c, Instant now) {
+    return now.isAfter(c.getNotAfter().toInstant().minus(lifetime(c).multipliedBy(2).dividedBy(3)));
+  }
+
+  private void run() {
+    try {
+      do {
+        reread();
+        security.key().ifPresent(this::renewIfDue);
+      } while (!closed.await(LOOK.toMillis(), TimeUnit.MILLISECONDS));
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private void reread() {
+    List<Long> now = file.stamp();
+    if (!now.equals(stamp)) {
+      stamp = now;
+      try {
+        security.use(file.read());
+      } catch (IOException e) {
+        LOG.warn("event=former-key-stays cause=\"{}\"", e.getMessage());
+      }
+    }
+  }
+
+  private void renewIfDue(Key key) {
+    Instant now = Instant.now();
+    if (key.holder().isEmpty() || !isDue(key.certificate(), now) || now.isBefore(notBefore)) {
+      return;
+    }
+    Duration part = lifetime(key.certificate()).dividedBy(TRIES_A_LIFETIME);
+    Instant next = now.plus(part.compareTo(LONGEST_PAUSE) < 0 ? part : LONGEST_PAUSE);
+    try {
+      Optional<Key> renewed = issuer.renew(key.holder().get());
+      if (renewed.isPresent()) {
+        notBefore = next; // by a clock that is far ahead each new one is due
+        security.use(new Key(renewed.get().secret(), renewed.get().chain(), key.authorities()));
+        file.write(renewed.get());
+        LOG.info("key={} event=renewed until={}", file.path(), until(renewed.get()));
+      }
+    } catch (IOException e) {
+      notBefore = next;
+      LOG.warn(
+          "key={} event=not-renewed expires={} cause=\"{}\"",
+          file.path(),
+          until(key),
+          e.toString().replaceFirst("^java.io.IOException: ", ""));
+    }
+  }
+
+  private static Instant until(Key key) {
+    return key.certificate().getNotAfter().toInstant();
+  }
+
+  /** Waits for one that is under way: a key that only verbs use is renewed, too. */
+  @Override
+  public void close() {
+    closed.countDown();
+    try {
+      var unused = thread.join(END_LIMIT);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+}
