@@ -109,14 +109,29 @@ final class EngineWire implements Wire {
       gathered.put(came.slice(came.position(), bytes)).flip();
       came.position(came.position() + bytes);
       boolean more = true;
-      while (more && gathered.hasRemaining()) {
-        more = open(plain);
+      try {
+        while (more && gathered.hasRemaining()) {
+          more = open(plain);
+        }
+      } catch (SSLException e) {
+        alert();
+        throw e;
       }
       if (gathered.position() > 0) {
         gathered.compact();
       } else { // most calls only add to a record
         gathered.position(gathered.limit()).limit(gathered.capacity());
       }
+    }
+  }
+
+  /** Tells the other side that it is refused, where the engine has a word for that. */
+  private synchronized void alert() {
+    try {
+      engine.wrap(nothing(), sealed.clear());
+      flush();
+    } catch (IOException e) {
+      sealed.clear(); // it notices by the end of the connection
     }
   }
 

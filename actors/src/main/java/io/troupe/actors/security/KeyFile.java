@@ -7,6 +7,7 @@ import java.io.InputStream;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
@@ -25,6 +26,8 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Where a key lies: as {@link Pem}, or PKCS#12.
@@ -37,6 +40,7 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
   public static final String AUTHORITIES = "troupe.tls.authorities";
   public static final String PASSWORD = "troupe.tls.password-file";
 
+  private static final Logger LOG = LoggerFactory.getLogger(KeyFile.class);
   private static final int MOST_BYTES = 1 << 20;
 
   public KeyFile(Path path) {
@@ -158,12 +162,7 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
     try {
       Files.writeString(draft, Pem.of(key), StandardOpenOption.WRITE, StandardOpenOption.SYNC);
       if (isThere) {
-        PosixFileAttributes was = Files.readAttributes(file, PosixFileAttributes.class);
-        PosixFileAttributeView view =
-            Files.getFileAttributeView(draft, PosixFileAttributeView.class);
-        view.setOwner(was.owner());
-        view.setGroup(was.group());
-        view.setPermissions(was.permissions());
+        giveTo(Files.readAttributes(file, PosixFileAttributes.class), draft);
       }
       Files.move(draft, file, StandardCopyOption.ATOMIC_MOVE);
     } finally {
@@ -171,6 +170,18 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
     }
     try (FileChannel names = FileChannel.open(directory)) {
       names.force(true);
+    }
+  }
+
+  /** As far as this user may; a group that is another one gets nothing. */
+  private static void giveTo(PosixFileAttributes was, Path file) throws IOException {
+    PosixFileAttributeView view = Files.getFileAttributeView(file, PosixFileAttributeView.class);
+    try {
+      view.setGroup(was.group());
+      view.setPermissions(was.permissions());
+      view.setOwner(was.owner());
+    } catch (FileSystemException e) {
+      LOG.debug("file={} event=is-this-users", file, e);
     }
   }
 }

@@ -9,14 +9,17 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
 import java.util.Arrays;
 import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.agrona.IoUtil;
 
 /**
@@ -123,6 +126,30 @@ final class DriverDirectories {
     }
     try (InputStream in = Files.newInputStream(file)) {
       return !Arrays.equals(in.readNBytes(Integer.BYTES), new byte[Integer.BYTES]);
+    }
+  }
+
+  /**
+   * Shared memory shows no key: another user may have made a directory in the place of an OSD's
+   * that has stopped.
+   */
+  static boolean isOfThisUser(Path directory) {
+    try {
+      return Files.getAttribute(directory, "unix:uid", LinkOption.NOFOLLOW_LINKS)
+          .equals(Files.getAttribute(Path.of("/proc/self/stat"), "unix:uid"));
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /** What goes through it is not encrypted. Somebody may have one below it open already. */
+  static void keepToThisUser(Path directory) {
+    try (Stream<Path> all = Files.walk(directory, 1)) {
+      for (Path d : all.filter(Files::isDirectory).toList()) {
+        Files.setPosixFilePermissions(d, PosixFilePermissions.fromString("rwx------"));
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot keep others out of " + directory, e);
     }
   }
 

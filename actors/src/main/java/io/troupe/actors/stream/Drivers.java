@@ -6,11 +6,9 @@ import io.aeron.driver.media.ReceiveChannelEndpoint;
 import io.aeron.driver.media.SendChannelEndpoint;
 import io.troupe.actors.security.Mode;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -127,7 +125,7 @@ final class Drivers {
       MediaDriver driver = MediaDriver.launchEmbedded(context(settings, directory, idle));
       try {
         if (settings.security().mode() != Mode.NONE) {
-          keepToOwner(directory);
+          DriverDirectories.keepToThisUser(directory);
         }
         return new Driver(driver, settings, remotePeers, idle);
       } catch (RuntimeException | Error e) {
@@ -138,15 +136,6 @@ final class Drivers {
       idle.close();
       IoUtil.delete(directory.toFile(), true);
       throw e;
-    }
-  }
-
-  /** What goes through shared memory is not encrypted. Other users come as other hosts do. */
-  private static void keepToOwner(Path directory) {
-    try {
-      Files.setPosixFilePermissions(directory, PosixFilePermissions.fromString("rwx------"));
-    } catch (IOException e) {
-      throw new UncheckedIOException("cannot keep others out of " + directory, e);
     }
   }
 

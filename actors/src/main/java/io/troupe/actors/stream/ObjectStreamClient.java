@@ -3,6 +3,7 @@ package io.troupe.actors.stream;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.security.Mode;
 import java.lang.foreign.MemorySegment;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -160,7 +161,9 @@ public final class ObjectStreamClient implements AutoCloseable {
 
   private Route route(StreamEndpoint osd) {
     Path directory = Path.of(osd.driverDirectory());
-    if (osd.hostId().equals(hostId) && Files.isDirectory(directory)) {
+    if (osd.hostId().equals(hostId)
+        && Files.isDirectory(directory)
+        && (settings.security().mode() == Mode.NONE || DriverDirectories.isOfThisUser(directory))) {
       if (!DriverDirectories.isAlive(directory)) {
         // Found at once, while Aeron would wait for it for ten seconds.
         throw new IllegalStateException("its process has ended");

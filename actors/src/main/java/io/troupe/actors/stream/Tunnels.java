@@ -7,9 +7,11 @@ import io.troupe.actors.security.Mode;
 import io.troupe.actors.security.Security;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
@@ -21,6 +23,9 @@ import org.agrona.DirectBuffer;
  */
 final class Tunnels implements FragmentHandler {
   private static final long HANDSHAKE_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** A way back that takes longer is far, or blocked. */
+  private static final long PRESSING_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
 
   /** Makes streams to clients; as {@link Reception.Ways}. */
   interface Ways {
@@ -42,6 +47,9 @@ final class Tunnels implements FragmentHandler {
 
   /** By session. Those that are over stay with it: what it still brings is of no stranger. */
   private final Map<Integer, Known> known = new HashMap<>();
+
+  /** Sessions that have no tunnel though they began with one. */
+  private final Set<Integer> passedOver = new HashSet<>();
 
   /** Whose way back is being made. */
   private final List<Known> opening = new ArrayList<>();
@@ -65,6 +73,9 @@ final class Tunnels implements FragmentHandler {
     Known through = known.get(header.sessionId());
     if (through != null) {
       through.tunnel.onFragment(buffer, offset, length, header);
+      return;
+    }
+    if (passedOver.contains(header.sessionId())) {
       return;
     }
     // What follows the first fragment of a frame may be any file's content.
@@ -96,11 +107,12 @@ final class Tunnels implements FragmentHandler {
       opening.add(k);
       young.add(k);
     } catch (IllegalArgumentException | IllegalStateException e) {
+      passedOver.add(session);
       security.refused("no stream: " + String.valueOf(e.getMessage()).replaceAll("[^ -~]|\"", "?"));
     }
   }
 
-  /** Goes on with handshakes; whether some are under way. */
+  /** Goes on with handshakes; whether one has something to send that has to wait. */
   boolean attend() {
     if (young.isEmpty()) {
       return false;
@@ -114,7 +126,9 @@ final class Tunnels implements FragmentHandler {
           }
           return k.tunnel.flush() && (k.tunnel.isReady() || k.tunnel.isOver());
         });
-    return !young.isEmpty();
+    return young.stream()
+        .anyMatch(
+            k -> now - k.sinceNanos < PRESSING_NANOS && (opening.contains(k) || !k.tunnel.flush()));
   }
 
   private boolean isMade(Known k) {
@@ -137,6 +151,7 @@ final class Tunnels implements FragmentHandler {
 
   /** Forgets those whose sessions have ended. */
   void retain(IntPredicate isAlive) {
+    passedOver.removeIf(session -> !isAlive.test(session));
     known
         .entrySet()
         .removeIf(
@@ -164,10 +179,13 @@ final class Tunnels implements FragmentHandler {
       @Override
       public long begin(Peer.Origin origin, String channel, int stream) {
         Known k = origin.sameHost() ? null : known.get(origin.session());
-        if (k == null) {
+        if (k == null && (origin.sameHost() || security.mode().takesPlain())) {
           return ways.begin(channel, stream);
         }
-        chosen.put(k.way, k.tunnel);
+        // A second one with the same way would get the stream below the tunnel.
+        if (k == null || chosen.putIfAbsent(k.way, k.tunnel) != null) {
+          throw new IllegalStateException("a hello that has no tunnel of its own");
+        }
         return k.way;
       }
 

@@ -94,7 +94,8 @@ final class Outside implements AutoCloseable {
    * Finds a node.
    *
    * @param addresses of nodes, with commas between them
-   * @throws FsException EIO where none of them answers within 10 s, EACCES where keys are why
+   * @throws FsException EIO where none of them answers within 10 s, EACCES for a key that cannot be
+   *     used
    */
   static Outside connect(String addresses, Config config, GatewaySettings settings) {
     Entrances entrances = new Entrances(addresses);
@@ -113,7 +114,7 @@ final class Outside implements AutoCloseable {
       connected = true;
       return outside;
     } catch (ExecutionException | TimeoutException e) {
-      throw outside.notConnected();
+      throw new FsException(Errno.EIO, outside.whyNot());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new FsException(Errno.EINTR, "interrupted while connecting to " + addresses);
@@ -126,7 +127,13 @@ final class Outside implements AutoCloseable {
 
   private static Security security(Config config) {
     try {
-      return LocalNodes.security(config);
+      Security security = LocalNodes.security(config);
+      if (security.key().isPresent() && security.mode().takesPlain()) {
+        LOG.warn(
+            "security={} event=open-to-all hint=\"this client takes connections without a key\"",
+            security);
+      }
+      return security;
     } catch (IOException e) {
       throw new FsException(Errno.EACCES, String.valueOf(e.getMessage()));
     }
@@ -146,13 +153,6 @@ final class Outside implements AutoCloseable {
                             holder.isClient()
                                 ? Offices.renew(port.view(), security)
                                 : Optional.empty()));
-  }
-
-  private FsException notConnected() {
-    return Probe.whyRefused(entrances.last(), security, WITHOUT_KEY)
-        .map(why -> new FsException(Errno.EACCES, why))
-        .orElseGet(
-            () -> new FsException(Errno.EIO, "no node answers at " + entrances.told() + whyNot()));
   }
 
   OutsidePort port() {
@@ -244,17 +244,23 @@ final class Outside implements AutoCloseable {
   }
 
   private String whyNot() {
+    String none = "no node answers at " + entrances.told();
     String address = entrances.last();
     InetSocketAddress socket = ClusterNode.socket(address);
     if (socket.isUnresolved()) {
-      return ": the name has no address";
+      return none + ": the name has no address";
     }
     return switch (Door.knock(socket).toCompletableFuture().join()) {
-      case REFUSED -> "; is one running there?";
-      case NONE -> ": no way leads there";
-      case OPENED ->
-          whySilent(
-              Waiting.ask(system(), address).toCompletableFuture().join(), host(List.of(address)));
+      case REFUSED -> none + "; is one running there?";
+      case NONE -> none + ": no way leads there";
+      case OPENED -> {
+        Optional<String> waitsFor = Waiting.ask(system(), address).toCompletableFuture().join();
+        Optional<String> refused =
+            waitsFor.isPresent()
+                ? Optional.empty()
+                : Probe.whyRefused(address, security, WITHOUT_KEY);
+        yield refused.orElseGet(() -> none + whySilent(waitsFor, host(List.of(address))));
+      }
     };
   }
 

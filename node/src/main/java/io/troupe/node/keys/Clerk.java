@@ -161,8 +161,7 @@ public final class Clerk {
     return chain(holder, key);
   }
 
-  private List<String> withdraw(Holder caller, String name)
-      throws IOException, InterruptedException {
+  private List<String> withdraw(Holder caller, String name) throws InterruptedException {
     List<Holder> holders = ledger.called(name);
     if (holders.isEmpty()) {
       throw new IllegalArgumentException(
@@ -172,7 +171,15 @@ public final class Clerk {
       throw new IllegalArgumentException(
           "that is the key of this node: withdraw it at another one with role dir");
     }
-    ledger.withdraw(holders);
+    try {
+      ledger.withdraw(holders);
+    } catch (IOException e) {
+      throw new IllegalArgumentException(
+          "the key is withdrawn, and %s, but this node cannot store that yet: %s"
+              .formatted(
+                  members.tellAll() ? "all nodes know" : "not all nodes know", e.getMessage()),
+          e);
+    }
     LOG.info("event=key-withdrawn of=\"{}\"", holders.getFirst());
     return List.of(
         Boolean.toString(members.tellAll()),

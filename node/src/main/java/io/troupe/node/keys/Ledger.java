@@ -33,6 +33,7 @@ public final class Ledger {
   private final Store store;
   private final Consumer<Holder> withdrawn;
   private Set<String> lines;
+  private boolean isStored = true;
 
   /**
    * Of what was stored.
@@ -60,19 +61,37 @@ public final class Ledger {
     return lines;
   }
 
-  /** Who is withdrawn by them is out even where they cannot be stored. */
+  /**
+   * They count, and are passed on, even where they cannot be stored: a client that has filled the
+   * disk can be put out. The next call tries again.
+   */
   public synchronized void add(Collection<String> more) throws IOException {
     if (!lines.containsAll(more)) {
       tell(more);
-      Set<String> all = new TreeSet<>(lines);
-      all.addAll(more);
-      store.write(String.join("\n", all) + "\n");
-      lines = Set.copyOf(all);
+      lines = with(more);
+      isStored = false;
+    }
+    if (!isStored) {
+      store(lines);
     }
   }
 
-  public void issued(Holder holder) throws IOException {
-    add(List.of(ISSUED + holder.subject()));
+  /** Counts only when it is stored. */
+  public synchronized void issued(Holder holder) throws IOException {
+    String line = ISSUED + holder.subject();
+    if (!lines.contains(line)) {
+      store(with(List.of(line)));
+    }
+  }
+
+  private Set<String> with(Collection<String> more) {
+    return Stream.concat(lines.stream(), more.stream()).collect(Collectors.toUnmodifiableSet());
+  }
+
+  private void store(Set<String> all) throws IOException {
+    store.write(String.join("\n", new TreeSet<>(all)) + "\n");
+    lines = all;
+    isStored = true;
   }
 
   void withdraw(List<Holder> holders) throws IOException {

@@ -1,7 +1,10 @@
 package io.troupe.node.keys;
 
+import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.sharding.Registry;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CountDownLatch;
@@ -77,7 +80,11 @@ public final class LedgerGossip implements Clerk.Members, AutoCloseable {
   /** Those that are away hear of it later. */
   @Override
   public boolean tellAll() throws InterruptedException {
-    return tell(new Replicator.WriteAll(LIMIT));
+    // Pekko counts members only, of which a node that still looks for its cluster is the only one.
+    List<ServiceStatus> nodes = Registry.get(system).view().services();
+    return tell(new Replicator.WriteAll(LIMIT))
+        && !nodes.isEmpty()
+        && nodes.stream().allMatch(s -> s.online() || s.record().isGivenUp());
   }
 
   private boolean tell(Replicator.WriteConsistency whom) throws InterruptedException {

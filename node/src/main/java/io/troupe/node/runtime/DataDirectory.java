@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *   lsm/owner      whose that is, see {@link Owner}
  *   objects/       the object store's segments
  *   objects/owner  the same
- *   key.pem, authority.pem, keys, access.conf  see {@link Enrolment} and {@link NodeKeys}
+ *   key.pem, authority.pem, keys, token.used, access.conf  see {@link Enrolment} and {@link NodeKeys}
  *   peers, address, cluster.id  see {@link Peers}
  * </pre>
  *

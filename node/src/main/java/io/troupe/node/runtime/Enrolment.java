@@ -42,6 +42,9 @@ final class Enrolment {
   static final String AUTHORITY = "authority.pem";
   static final String LEDGER = "keys";
 
+  /** Has the secret of the one that was used up. */
+  private static final String TOKEN = "token.used";
+
   private static final String LIFETIME = "troupe.tls.lifetime";
   private static final Duration SHORTEST_LIFETIME = Duration.ofSeconds(10);
   private static final Duration LONGEST_LIFETIME = Duration.ofDays(3650);
@@ -102,8 +105,15 @@ final class Enrolment {
   Key key() throws IOException {
     Optional<Key> had =
         isGiven() || Files.exists(own.path()) ? Optional.of(own.read()) : Optional.empty();
+    // That of a node which was given up is not the key of who has its place.
+    had =
+        had.filter(
+            k -> isGiven() || k.holder().filter(h -> h.name().equals(node.toString())).isPresent());
     Optional<Key> key =
         options.token().isPresent() ? Optional.of(invited(options.token().get(), had)) : had;
+    if (isGiven() && Files.notExists(root.resolve(LEDGER))) {
+      DurableFile.write(root, LEDGER, ""); // by which it stays closed where its settings get lost
+    }
     if (key.isEmpty() && beginsAuthority()) {
       authority.write(Authority.found(Instant.now()).key());
       LOG.info("event=authority-made file={}", authority.path());
@@ -116,7 +126,7 @@ final class Enrolment {
         key.orElseThrow(
             () ->
                 new IOException(
-                    "this node has no key: %s. Only one with role dir and without --seed makes a cluster's first"
+                    "this node has no key: %s, or with the --key that it had. Only a new one with role dir and without --seed makes a cluster's first"
                         .formatted(INVITE))));
   }
 
@@ -176,7 +186,8 @@ final class Enrolment {
               .formatted(own.path()));
     }
     boolean canGoOn = had.isPresent() && (isValid(had.get()) || Files.exists(authority.path()));
-    if (canGoOn && Instant.now().isAfter(token.until())) {
+    Path used = root.resolve(TOKEN);
+    if (canGoOn && Files.exists(used) && Files.readString(used).equals(token.secret())) {
       return had.get();
     }
     try {
@@ -185,12 +196,14 @@ final class Enrolment {
       if (!canGoOn) {
         throw new IOException("cannot join: " + e.getMessage(), e);
       }
-      LOG.debug("event=token-not-used", e);
+      LOG.warn(
+          "event=token-not-used hint=\"goes on with the key that it has\" cause=\"{}\"",
+          e.getMessage());
       return had.get();
     }
   }
 
-  /** The key comes last: who has that has the rest. */
+  /** Who has the key has the authority and the ledger, too. */
   private Key fetch(Token token) throws IOException {
     if (!token.roles().containsAll(options.roles())) {
       throw new IOException(
@@ -218,6 +231,7 @@ final class Enrolment {
     ledger(holder -> {}).add(said.subList(2, said.size()));
     Key key = OfficeWords.key(pair, said.getFirst());
     own.write(key);
+    DurableFile.write(root, TOKEN, token.secret());
     return key;
   }
 

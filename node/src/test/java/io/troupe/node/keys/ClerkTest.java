@@ -129,6 +129,20 @@ final class ClerkTest {
   }
 
   @Test
+  void whoHasFilledTheDiskCanBeWithdrawn() throws Exception {
+    Holder laptop = holder(ask(DIR, Clerk.CREATE, "laptop", PUBLIC));
+
+    isDiskFull = true;
+    assertThatThrownBy(() -> ask(DIR, Clerk.WITHDRAW, "laptop"))
+        .hasMessageContaining("is withdrawn, and all nodes know");
+    assertThat(Ledger.entries(ledger.lines())).containsExactly(new Ledger.Entry(laptop, true));
+    isDiskFull = false;
+    ledger.add(List.of());
+
+    assertThat(stored.lines()).containsExactlyInAnyOrderElementsOf(ledger.lines());
+  }
+
+  @Test
   void issuesNoKeyThatItCannotNote() throws Exception {
     Token token = invite("osd");
 

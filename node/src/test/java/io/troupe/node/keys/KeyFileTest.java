@@ -3,10 +3,14 @@ package io.troupe.node.keys;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.troupe.actors.security.Holder;
 import io.troupe.actors.security.Key;
 import io.troupe.actors.security.KeyFile;
+import io.troupe.actors.security.Mode;
 import io.troupe.actors.security.Pem;
+import io.troupe.actors.security.Security;
 import io.troupe.sharding.security.Renewal;
+import io.troupe.testkit.Eventually;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -88,6 +92,26 @@ final class KeyFileTest {
     assertThatThrownBy(() -> with(other).read()).hasMessageContaining("of another private key");
     assertThatThrownBy(() -> with(Pem.of(key).replace("PRIVATE", "EC PRIVATE")).read())
         .hasMessageContaining("openssl pkey");
+  }
+
+  @Test
+  void aRenewedOneThatCouldNotBeStoredIsStoredLater() throws IOException {
+    Holder holder = key.holder().orElseThrow();
+    Key due =
+        keys.authority().issue(holder, Instant.now().minusSeconds(30), Duration.ofSeconds(60));
+    Key renewed =
+        keys.authority().issue(holder, Instant.now().plusSeconds(3600), Duration.ofSeconds(30));
+    Security security = Security.of(Mode.TLS, due);
+    KeyFile file = new KeyFile(dir.resolve("later/key.pem"));
+    Renewal renewal = Renewal.start(security, file, h -> Optional.of(renewed));
+    try (renewal) {
+      Eventually.holds(
+          "it is used", Duration.ofMinutes(1), () -> security.key().equals(Optional.of(renewed)));
+
+      Files.createDirectory(dir.resolve("later"));
+
+      Eventually.holds("it is stored", Duration.ofMinutes(1), () -> file.read().equals(renewed));
+    }
   }
 
   @Test

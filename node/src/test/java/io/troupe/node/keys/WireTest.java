@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.directory.Role;
+import io.troupe.actors.security.Causes;
 import io.troupe.actors.security.Holder;
 import io.troupe.actors.security.Key;
 import io.troupe.actors.security.Mode;
@@ -170,6 +171,17 @@ final class WireTest {
     isRefused(Security.of(Mode.TLS, old), server, "client old has expired");
     isRefused(Security.of(Mode.TLS, early), server, "clock");
     isRefused(Security.of(Mode.TLS, stolen), server, "signature");
+  }
+
+  @Test
+  void whoIsRefusedHearsSo() {
+    Key old = KEYS.issuedAt("old", Instant.now().minus(Duration.ofDays(91)));
+    Connection c = new Connection(Security.of(Mode.TLS, old), KEYS.security(Mode.TLS), 6);
+    assertThatThrownBy(() -> c.send(SECRET)).isInstanceOf(SSLException.class);
+
+    assertThatThrownBy(() -> c.client.hear(c.server.takeSaid(), c.pieces))
+        .isInstanceOfSatisfying(
+            SSLException.class, e -> assertThat(Causes.of(e)).contains(Causes.NOT_TAKEN));
   }
 
   @Test

@@ -168,7 +168,7 @@ public final class Joining {
           settings.node(),
           what,
           "where these are lost for good, stop one of the nodes that wait and start it without"
-              + " --seed");
+              + " --seed and --join");
     }
   }
 

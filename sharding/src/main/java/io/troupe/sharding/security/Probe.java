@@ -47,7 +47,8 @@ public final class Probe {
               && !(e instanceof NoRouteToHostException)
               && !(e instanceof UnknownHostException)
           ? Optional.of(
-              hostPort + " speaks no TLS, and this process has a key: is it of that cluster?")
+              hostPort
+                  + " speaks no TLS, and this process has a key (troupe.tls.key, or by troupe.tls.local-nodes); -Dtroupe.security=none does without")
           : Optional.empty();
     }
   }

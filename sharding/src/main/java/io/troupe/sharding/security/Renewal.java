@@ -44,6 +44,9 @@ public final class Renewal implements AutoCloseable {
   private List<Long> stamp = List.of();
   private Instant notBefore = Instant.EPOCH;
 
+  /** Whether the key that is used is the one in the file. */
+  private boolean isStored = true;
+
   private Renewal(Security security, KeyFile file, Issuer issuer) {
     this.security = security;
     this.file = file;
@@ -83,6 +86,7 @@ public final class Renewal implements AutoCloseable {
       stamp = now;
       try {
         security.use(file.read());
+        isStored = true;
       } catch (IOException e) {
         LOG.warn("event=former-key-stays cause=\"{}\"", e.getMessage());
       }
@@ -91,27 +95,29 @@ public final class Renewal implements AutoCloseable {
 
   private void renewIfDue(Key key) {
     Instant now = Instant.now();
-    if (key.holder().isEmpty() || !isDue(key.certificate(), now) || now.isBefore(notBefore)) {
+    boolean isDue = key.holder().isPresent() && isDue(key.certificate(), now);
+    if (now.isBefore(notBefore) || (!isDue && isStored)) {
       return;
     }
     Duration part = lifetime(key.certificate()).dividedBy(TRIES_A_LIFETIME);
-    Instant next = now.plus(part.compareTo(LONGEST_PAUSE) < 0 ? part : LONGEST_PAUSE);
     try {
-      Optional<Key> renewed = issuer.renew(key.holder().get());
-      if (renewed.isPresent()) {
-        notBefore = next; // by a clock that is far ahead each new one is due
-        security.use(new Key(renewed.get().secret(), renewed.get().chain(), key.authorities()));
-        file.write(renewed.get());
-        LOG.info("key={} event=renewed until={}", file.path(), until(renewed.get()));
+      Optional<Key> renewed = isDue ? issuer.renew(key.holder().orElseThrow()) : Optional.of(key);
+      if (renewed.isEmpty()) {
+        return;
       }
+      security.use(new Key(renewed.get().secret(), renewed.get().chain(), key.authorities()));
+      isStored = false;
+      file.write(renewed.get());
+      isStored = true;
+      LOG.info("key={} event=renewed until={}", file.path(), until(renewed.get()));
     } catch (IOException e) {
-      notBefore = next;
       LOG.warn(
-          "key={} event=not-renewed expires={} cause=\"{}\"",
+          "key={} event=not-renewed cause=\"{}\"",
           file.path(),
-          until(key),
           e.toString().replaceFirst("^java.io.IOException: ", ""));
     }
+    // Also after success: by a clock that is far ahead each new one is due.
+    notBefore = now.plus(part.compareTo(LONGEST_PAUSE) < 0 ? part : LONGEST_PAUSE);
   }
 
   private static Instant until(Key key) {
