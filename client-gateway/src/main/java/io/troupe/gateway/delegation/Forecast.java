@@ -14,6 +14,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
@@ -30,7 +31,7 @@ public final class Forecast {
   private final Set<Long> unclaimed = new LinkedHashSet<>(0);
 
   /** Of all but those that are named. */
-  private Supplier<List<Long>> likely = List::of;
+  private IntFunction<List<Long>> likely = most -> List.of();
 
   Forecast(HeldCache cache, int partition, FileTime now) {
     this.cache = cache;
@@ -44,8 +45,8 @@ public final class Forecast {
   }
 
   /** What the next changes are likely to need. */
-  List<Long> likely() {
-    return likely.get();
+  List<Long> likely(int most) {
+    return likely.apply(most);
   }
 
   /** Where it is held alone. */
@@ -133,7 +134,7 @@ public final class Forecast {
   public Optional<Foreseen> unlink(long parent, Name name) {
     Optional<Attributes> directory = directory(parent);
     Optional<Attributes> found = target(parent, name).filter(a -> !a.isDirectory());
-    likely = () -> cache.beside(parent, name);
+    likely = most -> cache.beside(parent, name, most);
     if (directory.isEmpty() || found.isEmpty()) {
       return Optional.empty();
     }
@@ -153,7 +154,7 @@ public final class Forecast {
     Optional<Attributes> to = directory(newParent);
     Optional<Attributes> found =
         target(parent, name).filter(a -> !a.isDirectory() || parent == newParent);
-    likely = () -> cache.beside(parent, name);
+    likely = most -> cache.beside(parent, name, most);
     if (from.isEmpty() || to.isEmpty() || found.isEmpty()) {
       return Optional.empty();
     }

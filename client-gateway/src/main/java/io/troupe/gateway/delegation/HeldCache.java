@@ -150,8 +150,8 @@ final class HeldCache {
   }
 
   /** Some files beside one that could be claimed, too. */
-  List<Long> beside(long directory, Name name) {
-    return held.beside(directory, name, VolumeCommand.MAX_CLAIMED).stream()
+  List<Long> beside(long directory, Name name, int most) {
+    return held.beside(directory, name, most).stream()
         .filter(
             inode ->
                 lacksClaim(inode) && attributes(inode).filter(Attributes::isDirectory).isEmpty())

@@ -59,6 +59,10 @@ public final class Holder implements Delegations {
   private final Around around;
   private final Set<Rule> rules;
   private final HeldCache cache;
+
+  /** Under the lock of the cache. */
+  private final Reach reach = new Reach();
+
   private final long[] sharedUntil = new long[1 << WANTED_BITS];
   private volatile Optional<Terms> terms = Optional.empty();
 
@@ -197,13 +201,15 @@ public final class Holder implements Delegations {
       Optional<Foreseen> change = wish.apply(forecast).filter(backlog);
       if (change.isPresent()) {
         cache.deferred(change.get());
+        reach.deferred();
         return new Deferral.Made(change.get());
       }
       return forecast.unclaimed().isEmpty()
               || forecast.unclaimed().stream().anyMatch(this::isShared)
           ? new Deferral.None()
           : new Deferral.Unclaimed(
-              forecast.unclaimed(), forecast.likely().stream().filter(i -> !isShared(i)).toList());
+              forecast.unclaimed(),
+              forecast.likely(reach.next()).stream().filter(i -> !isShared(i)).toList());
     }
   }
 
