@@ -45,8 +45,8 @@ public record Key(
   }
 
   /** Empty for a key that is not of a cluster's own authority. */
-  public Optional<Holder> holder() {
-    return Holder.of(certificate());
+  public Optional<Bearer> bearer() {
+    return Bearer.of(certificate());
   }
 
   /** Why a certificate does not count at that time; it goes on from "the key of …". */

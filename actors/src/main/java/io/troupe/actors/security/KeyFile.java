@@ -151,8 +151,8 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
   }
 
   /**
-   * Replaces it, whole or not at all, and durably. A new one is for its owner alone; else who could
-   * read it still can.
+   * Replaces it, whole or not at all, and durably. A new one is for its owner alone; another keeps
+   * owner, group and mode as far as this user may.
    */
   public void write(Key key) throws IOException {
     boolean isThere = Files.exists(path);
@@ -181,7 +181,11 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
       view.setPermissions(was.permissions());
       view.setOwner(was.owner());
     } catch (FileSystemException e) {
-      LOG.debug("file={} event=is-this-users", file, e);
+      LOG.warn(
+          "directory={} event=renewed-key-has-another-owner was={}:{}",
+          file.getParent(),
+          was.owner(),
+          was.group());
     }
   }
 }

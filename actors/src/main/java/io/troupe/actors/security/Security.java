@@ -66,14 +66,14 @@ public final class Security extends Setup {
   }
 
   /** Its connections end with the next thing that either side says. */
-  public void withdraw(Holder holder) {
-    withdrawn.add(holder.id());
+  public void withdraw(Bearer bearer) {
+    withdrawn.add(bearer.id());
   }
 
   /** For one connection. */
   public Trust trust() {
     List<X509Certificate> authorities = key.map(Key::authorities).orElse(List.of());
-    return new Trust(chain -> authorities, holder -> withdrawn.contains(holder.id()));
+    return new Trust(chain -> authorities, bearer -> withdrawn.contains(bearer.id()));
   }
 
   /**

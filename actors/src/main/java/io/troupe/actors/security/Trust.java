@@ -35,9 +35,9 @@ public final class Trust extends X509ExtendedTrustManager {
   };
 
   private final UnaryOperator<List<X509Certificate>> authorities;
-  private final Predicate<Holder> isWithdrawn;
+  private final Predicate<Bearer> isWithdrawn;
   private volatile boolean admitted;
-  private volatile Optional<Holder> holder = Optional.empty();
+  private volatile Optional<Bearer> bearer = Optional.empty();
   private volatile Optional<String> refusal = Optional.empty();
 
   /**
@@ -45,7 +45,7 @@ public final class Trust extends X509ExtendedTrustManager {
    *
    * @param authorities that are believed, given the chain that is shown
    */
-  public Trust(UnaryOperator<List<X509Certificate>> authorities, Predicate<Holder> isWithdrawn) {
+  public Trust(UnaryOperator<List<X509Certificate>> authorities, Predicate<Bearer> isWithdrawn) {
     this.authorities = authorities;
     this.isWithdrawn = isWithdrawn;
   }
@@ -79,20 +79,20 @@ public final class Trust extends X509ExtendedTrustManager {
   }
 
   /** Whose that is, where the cluster has issued it. */
-  public Optional<Holder> holder() {
-    return holder;
+  public Optional<Bearer> bearer() {
+    return bearer;
   }
 
   /** Why the other side is not let in, or not any more. */
   public Optional<String> refusal() {
-    Optional<Holder> known = holder;
+    Optional<Bearer> known = bearer;
     return known.isPresent() && isWithdrawn.test(known.get())
         ? Optional.of(withdrawn(known.get()))
         : refusal;
   }
 
-  private static String withdrawn(Holder holder) {
-    return "the key of " + holder + " was withdrawn";
+  private static String withdrawn(Bearer bearer) {
+    return "the key of " + bearer + " was withdrawn";
   }
 
   private interface PathCheck {
@@ -100,9 +100,9 @@ public final class Trust extends X509ExtendedTrustManager {
   }
 
   private void check(X509Certificate[] chain, PathCheck path) throws CertificateException {
-    Optional<Holder> shown = Holder.of(chain[0]);
+    Optional<Bearer> shown = Bearer.of(chain[0]);
     String subject = chain[0].getSubjectX500Principal().getName().replaceAll("[^ -~]|\"", "?");
-    String whose = "the key of " + shown.map(Holder::toString).orElse(subject);
+    String whose = "the key of " + shown.map(Bearer::toString).orElse(subject);
     Optional<String> invalid = Key.whyInvalid(chain[0], Instant.now());
     if (invalid.isPresent()) {
       throw refuse(whose + " " + invalid.get());
@@ -125,7 +125,7 @@ public final class Trust extends X509ExtendedTrustManager {
     if (shown.filter(isWithdrawn).isPresent()) {
       throw refuse(withdrawn(shown.get()));
     }
-    holder = shown;
+    bearer = shown;
     admitted = true;
   }
 

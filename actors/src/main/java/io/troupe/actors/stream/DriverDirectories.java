@@ -153,11 +153,14 @@ final class DriverDirectories {
     }
   }
 
-  /** Removes what processes that have ended left behind. */
+  /**
+   * Removes what this user's processes that have ended left behind. That of another may have links
+   * to anywhere.
+   */
   static void clearDead(Path base) {
     try (DirectoryStream<Path> found = Files.newDirectoryStream(base, PREFIX + "*")) {
       for (Path d : found) {
-        if (!isAlive(d)) {
+        if (isOfThisUser(d) && !isAlive(d)) {
           IoUtil.delete(d.toFile(), true);
         }
       }

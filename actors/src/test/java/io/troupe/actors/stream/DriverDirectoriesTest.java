@@ -2,6 +2,7 @@ package io.troupe.actors.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.aeron.CommonContext;
 import java.io.RandomAccessFile;
@@ -11,6 +12,7 @@ import java.net.URLClassLoader;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.time.Duration;
@@ -53,6 +55,23 @@ final class DriverDirectoriesTest {
       assertThat(starting).exists();
       assertThat(own).exists();
     }
+  }
+
+  @Test
+  void leavesWhatAnotherUserHasMadeAndWhereItsLinksLead(@TempDir Path data) throws Exception {
+    assumeTrue("root".equals(System.getProperty("user.name")));
+    Path precious = Files.createFile(data.resolve("precious"));
+    Path foreign = of("1-dead", false);
+    DriverDirectories.lock(foreign).close();
+    Files.createSymbolicLink(foreign.resolve("link"), data);
+    Files.setAttribute(foreign, "unix:uid", 1234);
+    Files.createSymbolicLink(base.resolve("troupe-aeron-1-link"), foreign);
+    Files.setAttribute(
+        base.resolve("troupe-aeron-1-link"), "unix:uid", 1234, LinkOption.NOFOLLOW_LINKS);
+
+    DriverDirectories.clearDead(base);
+
+    assertThat(precious).exists();
   }
 
   /** Its file is there, and nothing in it: a node would wait for a minute at each start. */

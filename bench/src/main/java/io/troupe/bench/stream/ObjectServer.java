@@ -2,6 +2,7 @@ package io.troupe.bench.stream;
 
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.security.Security;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamServer;
 import io.troupe.actors.stream.Responder;
@@ -29,7 +30,7 @@ final class ObjectServer implements AutoCloseable {
   }
 
   /** With the settings that application.conf has. */
-  static ObjectServer start(Path shared) {
+  static ObjectServer start(Path shared, Security security) {
     return new ObjectServer(
         new StreamSettings(
             shared,
@@ -43,7 +44,8 @@ final class ObjectServer implements AutoCloseable {
             Duration.ofMinutes(1),
             1024,
             256 << 20,
-            1408));
+            1408,
+            security));
   }
 
   StreamSettings settings() {

@@ -1,6 +1,6 @@
 package io.troupe.node.cli;
 
-import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Key;
 import io.troupe.actors.security.KeyFile;
 import io.troupe.node.keys.Clerk;
@@ -39,7 +39,7 @@ final class ClientCreateCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     Path file =
-        (out == null ? Path.of(Holder.fresh(name, Set.of()).name() + ".pem") : out)
+        (out == null ? Path.of(Bearer.fresh(name, Set.of()).name() + ".pem") : out)
             .toAbsolutePath();
     // Before the name is taken.
     if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {

@@ -1,7 +1,7 @@
 package io.troupe.node.cli;
 
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Bearer;
 import io.troupe.node.keys.Clerk;
 import java.io.IOException;
 import java.time.Duration;
@@ -43,7 +43,7 @@ final class InviteCommand implements Callable<Integer> {
     String seconds = Long.toString(Duration.ofMinutes(minutes).toSeconds());
     System.out.println(
         office
-            .ask(TroupeCommand.of(parent), Clerk.INVITE, Holder.kind(Set.copyOf(roles)), seconds)
+            .ask(TroupeCommand.of(parent), Clerk.INVITE, Bearer.kind(Set.copyOf(roles)), seconds)
             .getFirst());
     return 0;
   }

@@ -1,6 +1,6 @@
 package io.troupe.node.cli;
 
-import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Bearer;
 import io.troupe.node.keys.Clerk;
 import io.troupe.node.keys.Ledger;
 import java.io.IOException;
@@ -38,7 +38,7 @@ final class KeyListCommand implements Callable<Integer> {
                       e ->
                           Map.of(
                               "name",
-                              e.holder().name(),
+                              e.bearer().name(),
                               "for",
                               kind(e),
                               "withdrawn",
@@ -48,12 +48,12 @@ final class KeyListCommand implements Callable<Integer> {
     }
     System.out.printf(ROW, "NAME", "FOR", "STATE");
     for (Ledger.Entry e : entries) {
-      System.out.printf(ROW, e.holder().name(), kind(e), e.isWithdrawn() ? "withdrawn" : "issued");
+      System.out.printf(ROW, e.bearer().name(), kind(e), e.isWithdrawn() ? "withdrawn" : "issued");
     }
     return 0;
   }
 
   private static String kind(Ledger.Entry e) {
-    return Holder.kind(e.holder().roles()).replace(' ', ',');
+    return Bearer.kind(e.bearer().roles()).replace(' ', ',');
   }
 }

@@ -1,6 +1,6 @@
 package io.troupe.node.keys;
 
-import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Key;
 import io.troupe.sharding.security.Renewal;
 import java.io.IOException;
@@ -54,12 +54,12 @@ public record Authority(Key key) {
 
   /** The chain of who has that key. Each process both makes and takes connections. */
   public List<X509Certificate> certify(
-      Holder holder, PublicKey of, Instant now, Duration lifetime) {
+      Bearer bearer, PublicKey of, Instant now, Duration lifetime) {
     X500Principal issuer = key.certificate().getSubjectX500Principal();
     KeyPurposeId[] both = {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
     try {
       X509v3CertificateBuilder theirs =
-          draft(issuer, new X500Principal(holder.subject()), of, now, lifetime)
+          draft(issuer, new X500Principal(bearer.subject()), of, now, lifetime)
               .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
               .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
               .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(both));
@@ -70,9 +70,9 @@ public record Authority(Key key) {
   }
 
   /** With a secret that is made here. */
-  public Key issue(Holder holder, Instant now, Duration lifetime) {
+  public Key issue(Bearer bearer, Instant now, Duration lifetime) {
     KeyPair pair = Key.pair();
-    return new Key(pair.getPrivate(), certify(holder, pair.getPublic(), now, lifetime));
+    return new Key(pair.getPrivate(), certify(bearer, pair.getPublic(), now, lifetime));
   }
 
   private static X509v3CertificateBuilder draft(

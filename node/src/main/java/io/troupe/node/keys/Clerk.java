@@ -1,7 +1,7 @@
 package io.troupe.node.keys;
 
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Pem;
 import io.troupe.sharding.security.OfficeWords;
 import java.io.IOException;
@@ -76,29 +76,29 @@ public final class Clerk {
    * @param caller whose key TLS has shown
    * @throws IllegalArgumentException with the line that says why not
    */
-  List<String> answer(Place at, Optional<Holder> caller, List<String> words)
+  List<String> answer(Place at, Optional<Bearer> caller, List<String> words)
       throws IOException, GeneralSecurityException, InterruptedException {
     String asked = words.getFirst() + "/" + (words.size() - 1);
     if (asked.equals(JOIN + "/3")) {
       return join(words.get(1), words.get(2), OfficeWords.publicKey(words.get(3)));
     }
-    Holder holder = caller.orElseThrow(() -> new IllegalArgumentException("that takes a key"));
+    Bearer bearer = caller.orElseThrow(() -> new IllegalArgumentException("that takes a key"));
     if (asked.equals(OfficeWords.RENEW + "/1")) {
-      return List.of(chain(holder, OfficeWords.publicKey(words.get(1))));
+      return List.of(chain(bearer, OfficeWords.publicKey(words.get(1))));
     }
-    if (!holder.hasAuthority()) {
+    if (!bearer.hasAuthority()) {
       throw new IllegalArgumentException(
-          "that takes the key of a node with role dir, and this is the one of " + holder);
+          "that takes the key of a node with role dir, and this is the one of " + bearer);
     }
     return switch (asked) {
       case INVITE + "/2" ->
           List.of(
               invite(
                   at,
-                  Holder.roles(words.get(1)),
+                  Bearer.roles(words.get(1)),
                   Duration.ofSeconds(Long.parseLong(words.get(2)))));
       case CREATE + "/2" -> List.of(create(words.get(1), OfficeWords.publicKey(words.get(2))));
-      case WITHDRAW + "/1" -> withdraw(holder, words.get(1));
+      case WITHDRAW + "/1" -> withdraw(bearer, words.get(1));
       case LIST + "/0" -> List.copyOf(ledger.lines());
       default ->
           throw new IllegalArgumentException(
@@ -106,8 +106,8 @@ public final class Clerk {
     };
   }
 
-  private String chain(Holder holder, PublicKey key) {
-    return Pem.of(authority.certify(holder, key, clock.instant(), lifetime));
+  private String chain(Bearer bearer, PublicKey key) {
+    return Pem.of(authority.certify(bearer, key, clock.instant(), lifetime));
   }
 
   private String invite(Place at, Set<Role> roles, Duration valid) {
@@ -121,7 +121,7 @@ public final class Clerk {
     }
     Token token = Token.of(at.seed(), at.port(), authority, roles, clock.instant().plus(valid));
     invitations.put(token.secret(), token);
-    LOG.info("event=invited roles=\"{}\" until={}", Holder.kind(roles), token.until());
+    LOG.info("event=invited roles=\"{}\" until={}", Bearer.kind(roles), token.until());
     return token.encode();
   }
 
@@ -136,34 +136,34 @@ public final class Clerk {
       throw new IllegalArgumentException(
           "the token was used before, or has expired; troupe invite makes another");
     }
-    Holder holder = Holder.fresh(name, token.roles());
+    Bearer bearer = Bearer.fresh(name, token.roles());
     List<String> answer = new ArrayList<>();
-    answer.add(issue(holder, key));
+    answer.add(issue(bearer, key));
     invitations.remove(secret);
-    answer.add(holder.hasAuthority() ? Pem.of(authority.key()) : "");
+    answer.add(bearer.hasAuthority() ? Pem.of(authority.key()) : "");
     answer.addAll(ledger.lines());
     return answer;
   }
 
   private synchronized String create(String name, PublicKey key) throws IOException {
-    Holder holder = Holder.fresh(name, Set.of());
+    Bearer bearer = Bearer.fresh(name, Set.of());
     if (!ledger.called(name).isEmpty()) {
       throw new IllegalArgumentException(
           "%1$s has a key: take another name, or troupe key withdraw %1$s first".formatted(name));
     }
-    return issue(holder, key);
+    return issue(bearer, key);
   }
 
   /** Noted before anybody has it: else it could not be withdrawn. */
-  private String issue(Holder holder, PublicKey key) throws IOException {
-    ledger.issued(holder);
-    LOG.info("event=key-issued to=\"{}\"", holder);
-    return chain(holder, key);
+  private String issue(Bearer bearer, PublicKey key) throws IOException {
+    ledger.issued(bearer);
+    LOG.info("event=key-issued to=\"{}\"", bearer);
+    return chain(bearer, key);
   }
 
-  private List<String> withdraw(Holder caller, String name) throws InterruptedException {
-    List<Holder> holders = ledger.called(name);
-    if (holders.isEmpty()) {
+  private List<String> withdraw(Bearer caller, String name) throws InterruptedException {
+    List<Bearer> bearers = ledger.called(name);
+    if (bearers.isEmpty()) {
       throw new IllegalArgumentException(
           "nobody of that name has a key; troupe key list says who has");
     }
@@ -172,7 +172,7 @@ public final class Clerk {
           "that is the key of this node: withdraw it at another one with role dir");
     }
     try {
-      ledger.withdraw(holders);
+      ledger.withdraw(bearers);
     } catch (IOException e) {
       throw new IllegalArgumentException(
           "the key is withdrawn, and %s, but this node cannot store that yet: %s"
@@ -180,9 +180,9 @@ public final class Clerk {
                   members.tellAll() ? "all nodes know" : "not all nodes know", e.getMessage()),
           e);
     }
-    LOG.info("event=key-withdrawn of=\"{}\"", holders.getFirst());
+    LOG.info("event=key-withdrawn of=\"{}\"", bearers.getFirst());
     return List.of(
         Boolean.toString(members.tellAll()),
-        Boolean.toString(holders.stream().anyMatch(Holder::hasAuthority)));
+        Boolean.toString(bearers.stream().anyMatch(Bearer::hasAuthority)));
   }
 }

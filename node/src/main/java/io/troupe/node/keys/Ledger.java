@@ -1,6 +1,6 @@
 package io.troupe.node.keys;
 
-import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Bearer;
 import java.io.IOException;
 import java.util.Collection;
 import java.util.Comparator;
@@ -28,10 +28,10 @@ public final class Ledger {
   }
 
   /** One key. */
-  public record Entry(Holder holder, boolean isWithdrawn) {}
+  public record Entry(Bearer bearer, boolean isWithdrawn) {}
 
   private final Store store;
-  private final Consumer<Holder> withdrawn;
+  private final Consumer<Bearer> withdrawn;
   private Set<String> lines;
   private boolean isStored = true;
 
@@ -40,7 +40,7 @@ public final class Ledger {
    *
    * @param withdrawn told of each one that is, also now, and perhaps again
    */
-  public Ledger(List<String> stored, Store store, Consumer<Holder> withdrawn) {
+  public Ledger(List<String> stored, Store store, Consumer<Bearer> withdrawn) {
     this.store = store;
     this.withdrawn = withdrawn;
     this.lines = Set.copyOf(stored);
@@ -48,13 +48,13 @@ public final class Ledger {
   }
 
   private void tell(Collection<String> some) {
-    holders(some, WITHDRAWN).forEach(withdrawn);
+    bearers(some, WITHDRAWN).forEach(withdrawn);
   }
 
-  private static Stream<Holder> holders(Collection<String> lines, String sign) {
+  private static Stream<Bearer> bearers(Collection<String> lines, String sign) {
     return lines.stream()
         .filter(line -> line.startsWith(sign))
-        .flatMap(line -> Holder.of(line.substring(sign.length())).stream());
+        .flatMap(line -> Bearer.of(line.substring(sign.length())).stream());
   }
 
   public synchronized Set<String> lines() {
@@ -77,8 +77,8 @@ public final class Ledger {
   }
 
   /** Counts only when it is stored. */
-  public synchronized void issued(Holder holder) throws IOException {
-    String line = ISSUED + holder.subject();
+  public synchronized void issued(Bearer bearer) throws IOException {
+    String line = ISSUED + bearer.subject();
     if (!lines.contains(line)) {
       store(with(List.of(line)));
     }
@@ -94,30 +94,30 @@ public final class Ledger {
     isStored = true;
   }
 
-  void withdraw(List<Holder> holders) throws IOException {
-    add(holders.stream().map(h -> WITHDRAWN + h.subject()).toList());
+  void withdraw(List<Bearer> bearers) throws IOException {
+    add(bearers.stream().map(h -> WITHDRAWN + h.subject()).toList());
   }
 
   /** Those of that name that are not withdrawn. */
-  List<Holder> called(String name) {
+  List<Bearer> called(String name) {
     return entries(lines()).stream()
-        .filter(e -> !e.isWithdrawn() && e.holder().name().equals(name))
-        .map(Entry::holder)
+        .filter(e -> !e.isWithdrawn() && e.bearer().name().equals(name))
+        .map(Entry::bearer)
         .toList();
   }
 
   /** Nodes first, by name; one that has had other roles stands there once. */
   public static List<Entry> entries(Collection<String> lines) {
-    Set<String> out = holders(lines, WITHDRAWN).map(Holder::id).collect(Collectors.toSet());
-    Map<String, Holder> byId = new HashMap<>();
-    holders(lines, ISSUED)
+    Set<String> out = bearers(lines, WITHDRAWN).map(Bearer::id).collect(Collectors.toSet());
+    Map<String, Bearer> byId = new HashMap<>();
+    bearers(lines, ISSUED)
         .sorted(Comparator.comparing(h -> h.roles().size()))
         .forEach(h -> byId.put(h.id(), h));
     return byId.values().stream()
         .sorted(
-            Comparator.comparing(Holder::isClient)
-                .thenComparing(Holder::name)
-                .thenComparing(Holder::id))
+            Comparator.comparing(Bearer::isClient)
+                .thenComparing(Bearer::name)
+                .thenComparing(Bearer::id))
         .map(h -> new Entry(h, out.contains(h.id())))
         .toList();
   }

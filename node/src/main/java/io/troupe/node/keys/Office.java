@@ -1,6 +1,6 @@
 package io.troupe.node.keys;
 
-import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Security;
 import io.troupe.actors.security.Trust;
 import io.troupe.sharding.ClusterNode;
@@ -99,7 +99,7 @@ public final class Office implements AutoCloseable {
       parameters.setWantClientAuth(true);
       tls.setSSLParameters(parameters);
       List<String> words = OfficeWords.read(tls.getInputStream(), MOST_WORDS);
-      OfficeWords.write(answer(trust.holder(), words), tls.getOutputStream());
+      OfficeWords.write(answer(trust.bearer(), words), tls.getOutputStream());
     } catch (IOException e) {
       trust.refusal().ifPresent(security::refused);
       LOG.debug("event=office-call-over", e);
@@ -110,7 +110,7 @@ public final class Office implements AutoCloseable {
     }
   }
 
-  private List<String> answer(Optional<Holder> caller, List<String> words)
+  private List<String> answer(Optional<Bearer> caller, List<String> words)
       throws InterruptedException {
     try {
       return Stream.concat(Stream.of(OfficeWords.YES), clerk.answer(place, caller, words).stream())

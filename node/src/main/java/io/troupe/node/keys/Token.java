@@ -1,7 +1,7 @@
 package io.troupe.node.keys;
 
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Pem;
 import io.troupe.sharding.ClusterNode;
 import java.io.ByteArrayInputStream;
@@ -81,7 +81,7 @@ public record Token(
       out.writeLong(until.getEpochSecond());
       out.writeShort(officePort);
       out.writeUTF(seed);
-      out.writeUTF(Holder.kind(roles));
+      out.writeUTF(Bearer.kind(roles));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -108,7 +108,7 @@ public record Token(
           port,
           authority,
           secret,
-          Holder.roles(in.readUTF()),
+          Bearer.roles(in.readUTF()),
           until);
     } catch (IOException | IllegalArgumentException | DateTimeException e) {
       throw new IllegalArgumentException(

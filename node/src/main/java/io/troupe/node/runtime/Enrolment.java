@@ -2,7 +2,7 @@ package io.troupe.node.runtime;
 
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Key;
 import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.security.Mode;
@@ -103,16 +103,21 @@ final class Enrolment {
 
   /** One that counts now, and is in its {@link #file}. */
   Key key() throws IOException {
-    Optional<Key> had =
+    Optional<Key> found =
         isGiven() || Files.exists(own.path()) ? Optional.of(own.read()) : Optional.empty();
+    if (isGiven()) {
+      Key given = fitting(found.orElseThrow());
+      if (Files.notExists(root.resolve(LEDGER))) {
+        DurableFile.write(root, LEDGER, ""); // by which it stays closed where its settings get lost
+      }
+      return given;
+    }
     // That of a node which was given up is not the key of who has its place.
-    had =
-        had.filter(
-            k -> isGiven() || k.holder().filter(h -> h.name().equals(node.toString())).isPresent());
     Optional<Key> key =
-        options.token().isPresent() ? Optional.of(invited(options.token().get(), had)) : had;
-    if (isGiven() && Files.notExists(root.resolve(LEDGER))) {
-      DurableFile.write(root, LEDGER, ""); // by which it stays closed where its settings get lost
+        found.filter(k -> k.bearer().filter(h -> h.name().equals(node.toString())).isPresent());
+    if (options.token().isPresent()) {
+      requireSameCluster(options.token().get(), found);
+      key = invited(options.token().get(), key);
     }
     if (key.isEmpty() && beginsAuthority()) {
       authority.write(Authority.found(Instant.now()).key());
@@ -141,15 +146,15 @@ final class Enrolment {
   private Key issuedBy(Authority by, Optional<Key> had) throws IOException {
     Set<Role> roles = EnumSet.of(Role.DIR);
     roles.addAll(options.roles());
-    Optional<Holder> was = had.flatMap(Key::holder);
+    Optional<Bearer> was = had.flatMap(Key::bearer);
     if (was.filter(h -> h.roles().containsAll(roles)).isPresent() && isValid(had.get())) {
       return had.get();
     }
     was.ifPresent(h -> roles.addAll(h.roles()));
-    Holder holder =
-        was.map(h -> new Holder(h.name(), roles, h.id()))
-            .orElseGet(() -> Holder.fresh(node.toString(), roles));
-    Key key = by.issue(holder, Instant.now(), lifetime());
+    Bearer bearer =
+        was.map(h -> new Bearer(h.name(), roles, h.id()))
+            .orElseGet(() -> Bearer.fresh(node.toString(), roles));
+    Key key = by.issue(bearer, Instant.now(), lifetime());
     own.write(key);
     return key;
   }
@@ -165,33 +170,37 @@ final class Enrolment {
           "the key %s %s%s"
               .formatted(own.path(), invalid.get(), isGiven() ? "" : "; for another " + INVITE));
     }
-    Optional<Holder> unfit = key.holder().filter(h -> !h.roles().containsAll(options.roles()));
+    Optional<Bearer> unfit = key.bearer().filter(h -> !h.roles().containsAll(options.roles()));
     if (unfit.isPresent()) {
       throw new IOException(
           "the key %s is for %s, not for %s: %s for these roles"
               .formatted(
                   own.path(),
-                  Holder.kind(unfit.get().roles()),
-                  Holder.kind(options.roles()),
+                  Bearer.kind(unfit.get().roles()),
+                  Bearer.kind(options.roles()),
                   INVITE));
     }
     return key;
   }
 
-  /** A token may stay in the command line for ever. */
-  private Key invited(Token token, Optional<Key> had) throws IOException {
-    if (had.filter(k -> k.authorities().stream().noneMatch(token::isBy)).isPresent()) {
+  private void requireSameCluster(Token token, Optional<Key> found) throws IOException {
+    Optional<Key> any = found.isPresent() ? found : authority().map(Authority::key);
+    if (any.filter(k -> k.authorities().stream().noneMatch(token::isBy)).isPresent()) {
       throw new IOException(
-          "the token is of another cluster than the key %s; for that cluster use another data directory"
-              .formatted(own.path()));
+          "the token is of another cluster than the keys in %s; for that cluster use another data directory"
+              .formatted(root));
     }
-    boolean canGoOn = had.isPresent() && (isValid(had.get()) || Files.exists(authority.path()));
+  }
+
+  /** A token may stay in the command line for ever. */
+  private Optional<Key> invited(Token token, Optional<Key> had) throws IOException {
+    boolean canGoOn = Files.exists(authority.path()) || had.filter(Enrolment::isValid).isPresent();
     Path used = root.resolve(TOKEN);
     if (canGoOn && Files.exists(used) && Files.readString(used).equals(token.secret())) {
-      return had.get();
+      return had;
     }
     try {
-      return fetch(token);
+      return Optional.of(fetch(token));
     } catch (IOException e) {
       if (!canGoOn) {
         throw new IOException("cannot join: " + e.getMessage(), e);
@@ -199,7 +208,7 @@ final class Enrolment {
       LOG.warn(
           "event=token-not-used hint=\"goes on with the key that it has\" cause=\"{}\"",
           e.getMessage());
-      return had.get();
+      return had;
     }
   }
 
@@ -208,10 +217,10 @@ final class Enrolment {
     if (!token.roles().containsAll(options.roles())) {
       throw new IOException(
           "the token is for %s, not for %s"
-              .formatted(Holder.kind(token.roles()), Holder.kind(options.roles())));
+              .formatted(Bearer.kind(token.roles()), Bearer.kind(options.roles())));
     }
     KeyPair pair = Key.pair();
-    Trust trust = new Trust(shown -> shown.stream().filter(token::isBy).toList(), holder -> false);
+    Trust trust = new Trust(shown -> shown.stream().filter(token::isBy).toList(), bearer -> false);
     List<String> said =
         Offices.ask(
             token.office(),
@@ -228,14 +237,14 @@ final class Enrolment {
         throw new IOException("the authority that came cannot be read: " + e.getMessage(), e);
       }
     }
-    ledger(holder -> {}).add(said.subList(2, said.size()));
+    ledger(bearer -> {}).add(said.subList(2, said.size()));
     Key key = OfficeWords.key(pair, said.getFirst());
     own.write(key);
     DurableFile.write(root, TOKEN, token.secret());
     return key;
   }
 
-  Ledger ledger(Consumer<Holder> withdrawn) throws IOException {
+  Ledger ledger(Consumer<Bearer> withdrawn) throws IOException {
     Path file = root.resolve(LEDGER);
     return new Ledger(
         Files.exists(file) ? Files.readAllLines(file, StandardCharsets.ISO_8859_1) : List.of(),

@@ -1,7 +1,7 @@
 package io.troupe.node.runtime;
 
 import com.typesafe.config.Config;
-import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Key;
 import io.troupe.actors.security.Mode;
 import io.troupe.actors.security.Security;
@@ -60,7 +60,7 @@ final class NodeKeys implements AutoCloseable {
     Enrolment enrolment = new Enrolment(options, data.root(), data.node());
     Mode mode = enrolment.mode();
     Security security = mode == Mode.NONE ? Security.NONE : Security.of(mode, enrolment.key());
-    Optional<Holder> self = security.key().flatMap(Key::holder);
+    Optional<Bearer> self = security.key().flatMap(Key::bearer);
     Optional<Ledger> ledger = Optional.empty();
     if (self.isPresent()) {
       ledger = Optional.of(enrolment.ledger(security::withdraw));
@@ -95,9 +95,9 @@ final class NodeKeys implements AutoCloseable {
         Renewal.start(
             security,
             enrolment.file(),
-            holder ->
+            bearer ->
                 authority.isPresent()
-                    ? Optional.of(authority.get().issue(holder, Instant.now(), lifetime))
+                    ? Optional.of(authority.get().issue(bearer, Instant.now(), lifetime))
                     : Offices.renew(Registry.get(system).view(), security)));
     String office = "";
     if (ledger.isPresent()) {

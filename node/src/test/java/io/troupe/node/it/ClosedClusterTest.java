@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.errors.FsException;
-import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.security.Pem;
 import io.troupe.gateway.client.TroupeClient;
@@ -102,7 +102,7 @@ final class ClosedClusterTest {
       new KeyFile(old)
           .write(
               authority.issue(
-                  Holder.fresh("old", Set.of()),
+                  Bearer.fresh("old", Set.of()),
                   Instant.now().minusSeconds(100),
                   Duration.ofSeconds(50)));
       Path foreign = dir.resolve("foreign.pem");

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.directory.Role;
-import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Key;
 import io.troupe.actors.security.Pem;
 import io.troupe.sharding.security.OfficeWords;
@@ -19,11 +19,11 @@ import org.junit.jupiter.api.Test;
 
 final class ClerkTest {
   private static final Clerk.Place PLACE = new Clerk.Place("[::1]:2551", 40_000);
-  private static final Optional<Holder> DIR = Optional.of(Holder.fresh("head", Set.of(Role.DIR)));
+  private static final Optional<Bearer> DIR = Optional.of(Bearer.fresh("head", Set.of(Role.DIR)));
   private static final String PUBLIC = OfficeWords.of(Key.pair().getPublic());
 
   private final TestKeys keys = new TestKeys();
-  private final List<Holder> withdrawn = new ArrayList<>();
+  private final List<Bearer> withdrawn = new ArrayList<>();
   private Instant now = Instant.now();
   private boolean isDiskFull;
   private String stored = "";
@@ -38,7 +38,7 @@ final class ClerkTest {
     stored = text;
   }
 
-  private List<String> ask(Optional<Holder> caller, String... words) throws Exception {
+  private List<String> ask(Optional<Bearer> caller, String... words) throws Exception {
     return clerk.answer(PLACE, caller, List.of(words));
   }
 
@@ -50,8 +50,8 @@ final class ClerkTest {
     return ask(Optional.empty(), Clerk.JOIN, token.secret(), "new", PUBLIC);
   }
 
-  private static Holder holder(List<String> answer) throws Exception {
-    return Holder.of(Pem.certificates(answer.getFirst()).getFirst()).orElseThrow();
+  private static Bearer bearer(List<String> answer) throws Exception {
+    return Bearer.of(Pem.certificates(answer.getFirst()).getFirst()).orElseThrow();
   }
 
   @Test
@@ -74,7 +74,7 @@ final class ClerkTest {
     Token used = invite("osd");
     Token late = invite("osd");
 
-    assertThat(holder(join(used)).roles()).containsExactly(Role.OSD);
+    assertThat(bearer(join(used)).roles()).containsExactly(Role.OSD);
     assertThatThrownBy(() -> join(used)).hasMessageContaining("used before");
     now = now.plusSeconds(61);
     assertThatThrownBy(() -> join(late)).hasMessageContaining("expired");
@@ -88,10 +88,10 @@ final class ClerkTest {
 
   @Test
   void othersCanOnlyRenewWhatTheyHave() throws Exception {
-    Optional<Holder> osd = Optional.of(holder(join(invite("osd"))));
-    Optional<Holder> client = Optional.of(holder(ask(DIR, Clerk.CREATE, "laptop", PUBLIC)));
+    Optional<Bearer> osd = Optional.of(bearer(join(invite("osd"))));
+    Optional<Bearer> client = Optional.of(bearer(ask(DIR, Clerk.CREATE, "laptop", PUBLIC)));
 
-    for (Optional<Holder> caller : List.of(osd, client, Optional.<Holder>empty())) {
+    for (Optional<Bearer> caller : List.of(osd, client, Optional.<Bearer>empty())) {
       assertThatThrownBy(() -> ask(caller, Clerk.INVITE, "dir", "60"))
           .hasMessageContaining("takes");
       assertThatThrownBy(() -> ask(caller, Clerk.CREATE, "x", PUBLIC))
@@ -99,7 +99,7 @@ final class ClerkTest {
       assertThatThrownBy(() -> ask(caller, Clerk.WITHDRAW, "laptop")).hasMessageContaining("takes");
       assertThatThrownBy(() -> ask(caller, Clerk.LIST)).hasMessageContaining("takes");
     }
-    assertThat(holder(ask(client, OfficeWords.RENEW, PUBLIC))).isEqualTo(client.orElseThrow());
+    assertThat(bearer(ask(client, OfficeWords.RENEW, PUBLIC))).isEqualTo(client.orElseThrow());
     assertThatThrownBy(() -> ask(Optional.empty(), OfficeWords.RENEW, PUBLIC))
         .hasMessageContaining("takes a key");
   }
@@ -112,15 +112,15 @@ final class ClerkTest {
 
   @Test
   void aNameIsFreeAgainWhenItsKeyIsWithdrawnWhichThatStays() throws Exception {
-    Holder first = holder(ask(DIR, Clerk.CREATE, "laptop", PUBLIC));
+    Bearer first = bearer(ask(DIR, Clerk.CREATE, "laptop", PUBLIC));
     assertThatThrownBy(() -> ask(DIR, Clerk.CREATE, "laptop", PUBLIC))
         .hasMessageContaining("has a key");
 
     ask(DIR, Clerk.WITHDRAW, "laptop");
-    Holder second = holder(ask(DIR, Clerk.CREATE, "laptop", PUBLIC));
+    Bearer second = bearer(ask(DIR, Clerk.CREATE, "laptop", PUBLIC));
 
     assertThat(withdrawn).containsExactly(first);
-    List<Holder> afterRestart = new ArrayList<>();
+    List<Bearer> afterRestart = new ArrayList<>();
     assertThat(
             Ledger.entries(
                 new Ledger(stored.lines().toList(), text -> {}, afterRestart::add).lines()))
@@ -130,7 +130,7 @@ final class ClerkTest {
 
   @Test
   void whoHasFilledTheDiskCanBeWithdrawn() throws Exception {
-    Holder laptop = holder(ask(DIR, Clerk.CREATE, "laptop", PUBLIC));
+    Bearer laptop = bearer(ask(DIR, Clerk.CREATE, "laptop", PUBLIC));
 
     isDiskFull = true;
     assertThatThrownBy(() -> ask(DIR, Clerk.WITHDRAW, "laptop"))
@@ -150,6 +150,6 @@ final class ClerkTest {
     assertThatThrownBy(() -> join(token)).isInstanceOf(IOException.class);
     isDiskFull = false;
 
-    assertThat(holder(join(token)).name()).isEqualTo("new");
+    assertThat(bearer(join(token)).name()).isEqualTo("new");
   }
 }

@@ -195,7 +195,7 @@ final class EncryptedStreamsTest {
     ObjectStreamClient member = client(Security.of(Mode.TLS, key));
     Eventually.holds("written", LIMIT, () -> writes(member, osd, 0, 100));
 
-    ofOsd.withdraw(key.holder().orElseThrow());
+    ofOsd.withdraw(key.bearer().orElseThrow());
 
     for (ObjectStreamClient client :
         List.of(

@@ -3,7 +3,7 @@ package io.troupe.node.keys;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Key;
 import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.security.Mode;
@@ -96,11 +96,11 @@ final class KeyFileTest {
 
   @Test
   void aRenewedOneThatCouldNotBeStoredIsStoredLater() throws IOException {
-    Holder holder = key.holder().orElseThrow();
+    Bearer bearer = key.bearer().orElseThrow();
     Key due =
-        keys.authority().issue(holder, Instant.now().minusSeconds(30), Duration.ofSeconds(60));
+        keys.authority().issue(bearer, Instant.now().minusSeconds(30), Duration.ofSeconds(60));
     Key renewed =
-        keys.authority().issue(holder, Instant.now().plusSeconds(3600), Duration.ofSeconds(30));
+        keys.authority().issue(bearer, Instant.now().plusSeconds(3600), Duration.ofSeconds(30));
     Security security = Security.of(Mode.TLS, due);
     KeyFile file = new KeyFile(dir.resolve("later/key.pem"));
     Renewal renewal = Renewal.start(security, file, h -> Optional.of(renewed));

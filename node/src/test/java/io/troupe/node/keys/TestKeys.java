@@ -1,6 +1,6 @@
 package io.troupe.node.keys;
 
-import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Key;
 import io.troupe.actors.security.Mode;
 import io.troupe.actors.security.Security;
@@ -23,7 +23,7 @@ public final class TestKeys {
   }
 
   public Key issuedAt(String name, Instant then) {
-    return authority.issue(Holder.fresh(name, Set.of()), then, LIFETIME);
+    return authority.issue(Bearer.fresh(name, Set.of()), then, LIFETIME);
   }
 
   /** Of a new client. */

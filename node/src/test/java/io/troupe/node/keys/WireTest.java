@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.directory.Role;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Causes;
-import io.troupe.actors.security.Holder;
 import io.troupe.actors.security.Key;
 import io.troupe.actors.security.Mode;
 import io.troupe.actors.security.Security;
@@ -194,7 +194,7 @@ final class WireTest {
     Key client = KEYS.client("laptop");
     Key forged =
         new Authority(client)
-            .issue(Holder.fresh("boss", Set.of(Role.DIR)), Instant.now(), Duration.ofDays(1));
+            .issue(Bearer.fresh("boss", Set.of(Role.DIR)), Instant.now(), Duration.ofDays(1));
     List<X509Certificate> chain =
         List.of(forged.certificate(), client.certificate(), client.chain().getLast());
 
@@ -207,19 +207,19 @@ final class WireTest {
   @Test
   void whoIsWithdrawnLosesItsConnectionAndGetsNoOtherWithARenewedKey() throws IOException {
     Key key = KEYS.client("laptop");
-    Holder holder = key.holder().orElseThrow();
+    Bearer bearer = key.bearer().orElseThrow();
     Security server = KEYS.security(Mode.TLS);
     Connection c = new Connection(Security.of(Mode.TLS, key), server, 5);
     c.send(SECRET);
 
-    server.withdraw(holder);
+    server.withdraw(bearer);
 
     assertThatThrownBy(() -> c.server.wire.send(ByteBuffer.wrap(SECRET)))
         .hasMessageContaining("withdrawn");
     assertThat(c.server.said.size()).isZero();
     assertThatThrownBy(() -> c.send(SECRET)).isInstanceOf(IOException.class);
     assertThat(c.server.got.toByteArray()).isEqualTo(SECRET);
-    Key renewed = KEYS.authority().issue(holder, Instant.now(), Duration.ofDays(1));
+    Key renewed = KEYS.authority().issue(bearer, Instant.now(), Duration.ofDays(1));
     isRefused(Security.of(Mode.TLS, renewed), server, "client laptop was withdrawn");
   }
 }

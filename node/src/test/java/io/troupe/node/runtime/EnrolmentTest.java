@@ -7,14 +7,17 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Key;
 import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.security.Mode;
 import io.troupe.node.config.Configuration;
 import io.troupe.node.keys.TestKeys;
+import io.troupe.node.keys.Token;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -65,12 +68,37 @@ final class EnrolmentTest {
     NodeId next = new NodeId(UUID.randomUUID());
     Key afterGivingUp = of(next, TLS, Set.of(Role.DIR)).key();
 
-    Holder holder = was.holder().orElseThrow();
-    assertThat(more.holder())
-        .contains(new Holder(holder.name(), Set.of(Role.DIR, Role.OSD), holder.id()));
-    assertThat(afterGivingUp.holder().orElseThrow().name()).isEqualTo(next.toString());
-    assertThat(afterGivingUp.holder().orElseThrow().id()).isNotEqualTo(holder.id());
+    Bearer bearer = was.bearer().orElseThrow();
+    assertThat(more.bearer())
+        .contains(new Bearer(bearer.name(), Set.of(Role.DIR, Role.OSD), bearer.id()));
+    assertThat(afterGivingUp.bearer().orElseThrow().name()).isEqualTo(next.toString());
+    assertThat(afterGivingUp.bearer().orElseThrow().id()).isNotEqualTo(bearer.id());
     assertThat(afterGivingUp.authorities()).isEqualTo(was.authorities());
+  }
+
+  @Test
+  void aKeyThatIsRefusedDoesNotCloseANode(@TempDir Path elsewhere) throws IOException {
+    Path file = elsewhere.resolve("client.pem");
+    new KeyFile(file).write(new TestKeys().client("laptop"));
+
+    assertThatThrownBy(() -> first(Map.of(KeyFile.KEY, file.toString())).key())
+        .hasMessageContaining("is for client");
+    assertThat(first(Map.of()).mode()).isEqualTo(Mode.NONE);
+  }
+
+  @Test
+  void aTokenOfAnotherClusterLeavesTheAuthorityAlone() throws IOException {
+    first(TLS).key();
+    Files.delete(dir.resolve(Enrolment.KEY));
+    Token token =
+        new Token(
+            "127.0.0.1:1", 1, "00".repeat(32), "00".repeat(16), Set.of(Role.DIR), Instant.EPOCH);
+    Config config = Configuration.load(Optional.empty(), TLS, ConfigFactory.empty());
+    NodeOptions invited =
+        new NodeOptions(Set.of(Role.DIR), dir, List.of(), config, Optional.of(token));
+
+    assertThatThrownBy(() -> new Enrolment(invited, dir, node).key())
+        .hasMessageContaining("of another cluster");
   }
 
   @Test

@@ -1,8 +1,8 @@
 package io.troupe.sharding.security;
 
 import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Causes;
-import io.troupe.actors.security.Holder;
 import io.troupe.actors.security.Key;
 import io.troupe.actors.security.Security;
 import io.troupe.actors.security.Trust;
@@ -33,7 +33,7 @@ public final class Offices {
     List<String> answer;
     try (Call call = Call.to(office, trust, own, LIMIT)) {
       call.socket().startHandshake();
-      if (trust.holder().filter(Holder::hasAuthority).isEmpty()) {
+      if (trust.bearer().filter(Bearer::hasAuthority).isEmpty()) {
         throw new IOException("who answers there is no node with role dir");
       }
       OfficeWords.write(List.of(words), call.socket().getOutputStream());

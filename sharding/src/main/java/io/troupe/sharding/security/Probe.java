@@ -48,7 +48,9 @@ public final class Probe {
               && !(e instanceof UnknownHostException)
           ? Optional.of(
               hostPort
-                  + " speaks no TLS, and this process has a key (troupe.tls.key, or by troupe.tls.local-nodes); -Dtroupe.security=none does without")
+                  + " has not answered with TLS, and this process has the key of "
+                  + security.key().orElseThrow()
+                  + ": is it of that cluster?")
           : Optional.empty();
     }
   }

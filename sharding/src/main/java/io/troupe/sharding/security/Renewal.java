@@ -1,6 +1,6 @@
 package io.troupe.sharding.security;
 
-import io.troupe.actors.security.Holder;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Key;
 import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.security.Security;
@@ -33,7 +33,7 @@ public final class Renewal implements AutoCloseable {
   /** Who renews. */
   public interface Issuer {
     /** Empty where there is nobody to do so now. */
-    Optional<Key> renew(Holder holder) throws IOException;
+    Optional<Key> renew(Bearer bearer) throws IOException;
   }
 
   private final Security security;
@@ -95,13 +95,13 @@ public final class Renewal implements AutoCloseable {
 
   private void renewIfDue(Key key) {
     Instant now = Instant.now();
-    boolean isDue = key.holder().isPresent() && isDue(key.certificate(), now);
+    boolean isDue = key.bearer().isPresent() && isDue(key.certificate(), now);
     if (now.isBefore(notBefore) || (!isDue && isStored)) {
       return;
     }
     Duration part = lifetime(key.certificate()).dividedBy(TRIES_A_LIFETIME);
     try {
-      Optional<Key> renewed = isDue ? issuer.renew(key.holder().orElseThrow()) : Optional.of(key);
+      Optional<Key> renewed = isDue ? issuer.renew(key.bearer().orElseThrow()) : Optional.of(key);
       if (renewed.isEmpty()) {
         return;
       }

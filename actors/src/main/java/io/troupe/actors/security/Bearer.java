@@ -18,7 +18,7 @@ import java.util.stream.Collectors;
  * @param roles of a node; none of a client
  * @param id stays when the key is renewed, and is never given again: by it a key is withdrawn
  */
-public record Holder(String name, Set<Role> roles, String id) {
+public record Bearer(String name, Set<Role> roles, String id) {
   private static final String NAME = "[A-Za-z0-9][A-Za-z0-9._-]{0,63}";
   private static final String ROLE = "(?:dir|mrc|osd|gateway)";
   private static final String CLIENT = "client";
@@ -26,7 +26,7 @@ public record Holder(String name, Set<Role> roles, String id) {
       Pattern.compile(
           "CN=(%s),OU=(%s|%3$s(?: %3$s){0,3}),UID=([0-9a-f]{32})".formatted(NAME, CLIENT, ROLE));
 
-  public Holder {
+  public Bearer {
     if (!name.matches(NAME)) {
       throw new IllegalArgumentException(
           "a name has up to 64 letters, digits, dots, dashes and underscores, and begins with a letter or digit");
@@ -35,20 +35,20 @@ public record Holder(String name, Set<Role> roles, String id) {
   }
 
   /** One that has not had a key before. */
-  public static Holder fresh(String name, Set<Role> roles) {
-    return new Holder(name, roles, UUID.randomUUID().toString().replace("-", ""));
+  public static Bearer fresh(String name, Set<Role> roles) {
+    return new Bearer(name, roles, UUID.randomUUID().toString().replace("-", ""));
   }
 
   /** Empty for a certificate that no cluster has issued. */
-  public static Optional<Holder> of(X509Certificate certificate) {
+  public static Optional<Bearer> of(X509Certificate certificate) {
     return of(certificate.getSubjectX500Principal().getName());
   }
 
   /** Of what {@link #subject} gives. */
-  public static Optional<Holder> of(String subject) {
+  public static Optional<Bearer> of(String subject) {
     Matcher m = SUBJECT.matcher(subject);
     return m.matches()
-        ? Optional.of(new Holder(m.group(1), roles(m.group(2)), m.group(3)))
+        ? Optional.of(new Bearer(m.group(1), roles(m.group(2)), m.group(3)))
         : Optional.empty();
   }
 
