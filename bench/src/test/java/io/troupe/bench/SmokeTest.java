@@ -98,7 +98,7 @@ final class SmokeTest {
     var rows = rowsOf("stream");
 
     assertThat(rows).hasSize(6);
-    assertCompared(rows, "TCP", "IPC", "UDP");
+    assertCompared(rows, "TCP", "IPC", "UDP", "UDP with TLS");
   }
 
   @Test

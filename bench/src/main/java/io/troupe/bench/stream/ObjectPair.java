@@ -7,17 +7,20 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.Transfer;
+import io.troupe.lsm.entry.Kind;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.UUID;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 
 /** A client of the object stream. */
 final class ObjectPair implements Exchange, AutoCloseable {
   private static final FileId FILE = new FileId(new VolumeId(new UUID(1, 2)), 77);
   private static final long WAIT_SECONDS = 10;
+  private static final long CONNECT_SECONDS = 60;
 
   private record Sent(
       Kind kind, MemorySegment payload, long number, Future<Result<Transfer>> done) {}
@@ -32,6 +35,11 @@ final class ObjectPair implements Exchange, AutoCloseable {
     this.client = ObjectStreamClient.start(server.settings());
     for (int i = 0; i < WINDOW; i++) {
       buffers[i] = Payload.allocate(1 << 20);
+    }
+    // The first handshake of a JVM may take longer than a request waits.
+    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(CONNECT_SECONDS);
+    while (!client.hears(endpoint) && System.nanoTime() - end < 0) {
+      LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(10));
     }
   }
 
