@@ -31,11 +31,6 @@
     </dependency>
     <dependency>
       <groupId>io.troupe</groupId>
-      <artifactId>troupe-mrc-actors</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
-      <groupId>io.troupe</groupId>
       <artifactId>troupe-client-gateway</artifactId>
       <scope>test</scope>
     </dependency>

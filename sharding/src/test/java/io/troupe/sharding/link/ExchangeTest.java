@@ -3,6 +3,7 @@ package io.troupe.sharding.link;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.troupe.actors.security.Wire;
 import io.troupe.testkit.Eventually;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -43,7 +44,7 @@ class ExchangeTest {
 
   private Exchange exchange(Runnable ended) throws IOException {
     SocketChannel channel = SocketChannel.open(server.getLocalAddress());
-    return new Exchange(channel, MAX, "test", message -> {}, ended, blocking);
+    return new Exchange(channel, Wire::plain, MAX, "test", message -> {}, ended, blocking);
   }
 
   /** As a process that stands still, or whose packets are lost. */
