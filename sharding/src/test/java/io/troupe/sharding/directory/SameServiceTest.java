@@ -53,6 +53,7 @@ final class SameServiceTest {
           2,
           2,
           Optional.of("its disk fails"),
+          2,
           2);
 
   @Test
