@@ -22,9 +22,13 @@ public final class Causes {
       return Optional.of(
           said.contains("Empty client certificate chain")
               ? Security.NO_KEY
-              : "the other side does not speak TLS 1.3 as it should: "
-                  + said.replaceAll("[^ -~]|\"", "?"));
+              : "the other side does not speak TLS 1.3 as it should: " + printable(said));
     }
     return said.contains("certificate") ? Optional.of(NOT_TAKEN) : Optional.empty();
+  }
+
+  /** What a stranger has chosen, fit for a quoted value of the log. */
+  public static String printable(String text) {
+    return text.replaceAll("[^ -~]|\"", "?");
   }
 }

@@ -49,7 +49,7 @@ final class EngineWire implements Wire {
       return;
     }
     for (ByteBuffer bytes : plain) {
-      early.add(ByteBuffer.allocate(bytes.remaining()).put(bytes).flip());
+      early.add(Pieces.keep(bytes));
     }
     seal();
   }
@@ -102,12 +102,10 @@ final class EngineWire implements Wire {
   @Override
   public void receive(ByteBuffer came, Out plain) throws IOException {
     while (came.hasRemaining()) {
-      int bytes = Math.min(came.remaining(), gathered.remaining());
-      if (bytes == 0) {
+      if (Pieces.move(came, gathered) == 0) {
         throw new SSLException("a record that is too long");
       }
-      gathered.put(came.slice(came.position(), bytes)).flip();
-      came.position(came.position() + bytes);
+      gathered.flip();
       boolean more = true;
       try {
         while (more && gathered.hasRemaining()) {
@@ -117,11 +115,7 @@ final class EngineWire implements Wire {
         alert();
         throw e;
       }
-      if (gathered.position() > 0) {
-        gathered.compact();
-      } else { // most calls only add to a record
-        gathered.position(gathered.limit()).limit(gathered.capacity());
-      }
+      Pieces.compact(gathered);
     }
   }
 

@@ -79,7 +79,7 @@ final class GuardedEngine extends SSLEngine {
       case BEGINS_PLAIN, PLAIN -> {
         int bytes = 0;
         for (int i = offset; i < offset + length; i++) {
-          bytes += copy(from[i], to);
+          bytes += Pieces.move(from[i], to);
         }
         yield result(Status.OK, bytes);
       }
@@ -104,7 +104,7 @@ final class GuardedEngine extends SSLEngine {
       }
       case BEGINS_PLAIN, PLAIN -> {
         Status idle = from.hasRemaining() ? Status.BUFFER_OVERFLOW : Status.BUFFER_UNDERFLOW;
-        int bytes = copy(from, to[offset]);
+        int bytes = Pieces.move(from, to[offset]);
         yield result(bytes > 0 ? Status.OK : idle, bytes);
       }
     };
@@ -118,13 +118,6 @@ final class GuardedEngine extends SSLEngine {
     } else {
       throw refuse(Security.NO_KEY);
     }
-  }
-
-  private static int copy(ByteBuffer from, ByteBuffer to) {
-    int bytes = Math.min(from.remaining(), to.remaining());
-    to.put(from.slice(from.position(), bytes));
-    from.position(from.position() + bytes);
-    return bytes;
   }
 
   private SSLEngineResult result(Status status, int bytes) {

@@ -101,7 +101,7 @@ public final class Trust extends X509ExtendedTrustManager {
 
   private void check(X509Certificate[] chain, PathCheck path) throws CertificateException {
     Optional<Bearer> shown = Bearer.of(chain[0]);
-    String subject = chain[0].getSubjectX500Principal().getName().replaceAll("[^ -~]|\"", "?");
+    String subject = Causes.printable(chain[0].getSubjectX500Principal().getName());
     String whose = "the key of " + shown.map(Bearer::toString).orElse(subject);
     Optional<String> invalid = Key.whyInvalid(chain[0], Instant.now());
     if (invalid.isPresent()) {

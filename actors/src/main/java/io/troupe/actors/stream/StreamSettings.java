@@ -74,36 +74,6 @@ public record StreamSettings(
     positive("keep-idle", keepIdle.toMillis());
   }
 
-  /** Of streams without TLS. */
-  public StreamSettings(
-      Path directory,
-      int windowBytes,
-      int windowRequests,
-      int maxQueued,
-      Duration requestTimeout,
-      Duration silence,
-      Duration connectTimeout,
-      Duration sendTimeout,
-      Duration keepIdle,
-      int maxPeers,
-      long memoryBytes,
-      int mtuBytes) {
-    this(
-        directory,
-        windowBytes,
-        windowRequests,
-        maxQueued,
-        requestTimeout,
-        silence,
-        connectTimeout,
-        sendTimeout,
-        keepIdle,
-        maxPeers,
-        memoryBytes,
-        mtuBytes,
-        Security.NONE);
-  }
-
   private static void positive(String key, long value) {
     if (value < 1) {
       throw new IllegalArgumentException("troupe.stream." + key + " must be more than 0");

@@ -3,6 +3,7 @@ package io.troupe.actors.stream;
 import io.aeron.logbuffer.FragmentHandler;
 import io.aeron.logbuffer.FrameDescriptor;
 import io.aeron.logbuffer.Header;
+import io.troupe.actors.security.Pieces;
 import io.troupe.actors.security.Security;
 import io.troupe.actors.security.Wire;
 import java.io.IOException;
@@ -142,7 +143,7 @@ final class Tunnel implements FrameSink, FragmentHandler {
 
   private synchronized void put(ByteBuffer sealed) {
     if (out == null || !flush() || out.trySend(sealed) != Sent.DONE) {
-      owed.add(ByteBuffer.allocate(sealed.remaining()).put(sealed).flip());
+      owed.add(Pieces.keep(sealed));
     }
   }
 

@@ -3,6 +3,7 @@ package io.troupe.actors.stream;
 import io.aeron.logbuffer.FragmentHandler;
 import io.aeron.logbuffer.FrameDescriptor;
 import io.aeron.logbuffer.Header;
+import io.troupe.actors.security.Causes;
 import io.troupe.actors.security.Mode;
 import io.troupe.actors.security.Security;
 import java.util.ArrayList;
@@ -108,7 +109,7 @@ final class Tunnels implements FragmentHandler {
       young.add(k);
     } catch (IllegalArgumentException | IllegalStateException e) {
       passedOver.add(session);
-      security.refused("no stream: " + String.valueOf(e.getMessage()).replaceAll("[^ -~]|\"", "?"));
+      security.refused("no stream: " + Causes.printable(String.valueOf(e.getMessage())));
     }
   }
 

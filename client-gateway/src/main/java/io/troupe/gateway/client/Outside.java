@@ -149,8 +149,8 @@ final class Outside implements AutoCloseable {
                     Renewal.start(
                         security,
                         file,
-                        holder ->
-                            holder.isClient()
+                        bearer ->
+                            bearer.isClient()
                                 ? Offices.renew(port.view(), security)
                                 : Optional.empty()));
   }

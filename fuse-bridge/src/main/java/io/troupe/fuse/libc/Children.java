@@ -74,7 +74,7 @@ public final class Children {
       MemorySegment pipe = arena.allocate(JAVA_INT, 2);
       Helper.check("pipe2", (int) Helper.PIPE2.invokeExact(state.memory(), pipe, CLOEXEC), state);
       int theirs = pipe.getAtIndex(JAVA_INT, 0);
-      int end = behindOpenOnes();
+      int end = behind(open());
       try {
         int pid =
             Helper.spawn(
@@ -102,8 +102,8 @@ public final class Children {
     }
   }
 
-  private static int behindOpenOnes() throws IOException {
-    return open().stream().mapToInt(fd -> fd).max().orElse(0) + MORE;
+  private static int behind(List<Integer> open) {
+    return open.stream().mapToInt(fd -> fd).max().orElse(0) + MORE;
   }
 
   private static List<Integer> open() throws IOException {
@@ -129,8 +129,9 @@ public final class Children {
    * @return false where it stays one of the process
    */
   public static boolean keepAlone(int fd) throws IOException {
-    int end = behindOpenOnes();
-    List<Integer> classes = open().stream().filter(Children::hasClasses).toList();
+    List<Integer> open = open();
+    int end = behind(open);
+    List<Integer> classes = open.stream().filter(Children::hasClasses).toList();
     try {
       if ((int) UNSHARE.invokeExact(CLONE_FILES) != 0) {
         return false;

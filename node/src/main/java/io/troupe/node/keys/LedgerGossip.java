@@ -2,12 +2,12 @@ package io.troupe.node.keys;
 
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.sharding.Registry;
+import io.troupe.sharding.security.Upkeep;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
@@ -23,14 +23,12 @@ import org.slf4j.LoggerFactory;
 /** Brings the lines of all nodes' ledgers together, by Pekko's distributed data. */
 public final class LedgerGossip implements Clerk.Members, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LedgerGossip.class);
-  private static final Duration LOOK = Duration.ofSeconds(1);
   private static final Duration LIMIT = Duration.ofSeconds(3);
   private static final GSetKey<String> LINES = new GSetKey<>("keys");
 
   private final ActorSystem<?> system;
   private final Ledger ledger;
-  private final CountDownLatch closed = new CountDownLatch(1);
-  private final Thread thread = Thread.ofPlatform().daemon().name("ledger").unstarted(this::run);
+  private final Upkeep upkeep = new Upkeep("ledger", this::exchange, LIMIT);
   private String lastFailure = "";
 
   private LedgerGossip(ActorSystem<?> system, Ledger ledger) {
@@ -40,18 +38,8 @@ public final class LedgerGossip implements Clerk.Members, AutoCloseable {
 
   public static LedgerGossip start(ActorSystem<?> system, Ledger ledger) {
     LedgerGossip gossip = new LedgerGossip(system, ledger);
-    gossip.thread.start();
+    gossip.upkeep.start();
     return gossip;
-  }
-
-  private void run() {
-    try {
-      do {
-        exchange();
-      } while (!closed.await(LOOK.toMillis(), TimeUnit.MILLISECONDS));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
   }
 
   private void exchange() throws InterruptedException {
@@ -110,7 +98,7 @@ public final class LedgerGossip implements Clerk.Members, AutoCloseable {
           Patterns.ask(
                   DistributedData.get(system.classicSystem()).replicator(),
                   question,
-                  LIMIT.plus(LOOK))
+                  LIMIT.plusSeconds(1))
               .toCompletableFuture()
               .get(LIMIT.multipliedBy(2).toMillis(), TimeUnit.MILLISECONDS));
     } catch (ExecutionException | TimeoutException | IllegalStateException e) {
@@ -120,11 +108,6 @@ public final class LedgerGossip implements Clerk.Members, AutoCloseable {
 
   @Override
   public void close() {
-    closed.countDown();
-    try {
-      var unused = thread.join(LIMIT);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    upkeep.close();
   }
 }

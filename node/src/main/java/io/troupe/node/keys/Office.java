@@ -1,6 +1,7 @@
 package io.troupe.node.keys;
 
 import io.troupe.actors.security.Bearer;
+import io.troupe.actors.security.Causes;
 import io.troupe.actors.security.Security;
 import io.troupe.actors.security.Trust;
 import io.troupe.sharding.ClusterNode;
@@ -118,7 +119,7 @@ public final class Office implements AutoCloseable {
     } catch (IllegalArgumentException | GeneralSecurityException e) {
       String why = String.valueOf(e.getMessage());
       if (caller.isEmpty()) {
-        security.refused(why.replaceAll("[^ -~]|\"", "?"));
+        security.refused(Causes.printable(why));
       }
       return List.of(OfficeWords.NO, why);
     } catch (IOException e) {

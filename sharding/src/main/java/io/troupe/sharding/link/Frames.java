@@ -1,5 +1,6 @@
 package io.troupe.sharding.link;
 
+import io.troupe.actors.security.Pieces;
 import io.troupe.actors.security.Wire;
 import java.io.EOFException;
 import java.io.IOException;
@@ -72,9 +73,8 @@ final class Frames {
 
   private void take(ByteBuffer plain, List<byte[]> found) throws IOException {
     while (plain.hasRemaining()) {
-      int bytes = Math.min(plain.remaining(), buffer.remaining());
-      buffer.put(plain.slice(plain.position(), bytes)).flip();
-      plain.position(plain.position() + bytes);
+      Pieces.move(plain, buffer);
+      buffer.flip();
       int missing = 0;
       while (missing == 0) {
         missing = next(found);
@@ -105,10 +105,8 @@ final class Frames {
     int size = Math.max(wanted, USUAL_BYTES);
     if (buffer.capacity() != size) {
       buffer = ByteBuffer.allocate(size).put(buffer);
-    } else if (buffer.position() > 0) {
-      buffer.compact();
-    } else { // a long message is not copied for each of its parts
-      buffer.position(buffer.limit()).limit(size);
+    } else {
+      Pieces.compact(buffer);
     }
   }
 }

@@ -1,5 +1,6 @@
 package io.troupe.sharding.link;
 
+import io.troupe.actors.security.Pieces;
 import io.troupe.actors.security.Security;
 import io.troupe.actors.security.Wire;
 import java.io.ByteArrayOutputStream;
@@ -132,7 +133,7 @@ final class LinkWriter implements AutoCloseable {
     }
     if (bytes.hasRemaining()) {
       waitingBytes += bytes.remaining();
-      waiting.add(ByteBuffer.allocate(bytes.remaining()).put(bytes).flip());
+      waiting.add(Pieces.keep(bytes));
       if (waiting.size() == 1) {
         blocking.execute(this::writeWaiting);
       }

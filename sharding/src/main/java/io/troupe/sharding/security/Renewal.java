@@ -10,8 +10,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,7 +23,6 @@ public final class Renewal implements AutoCloseable {
   /** A certificate counts from so long before it is issued: the clock of a client may be late. */
   public static final Duration BACKDATED = Duration.ofDays(1);
 
-  private static final Duration LOOK = Duration.ofSeconds(1);
   private static final Duration LONGEST_PAUSE = Duration.ofHours(1);
   private static final Duration END_LIMIT = Duration.ofSeconds(5);
   private static final int TRIES_A_LIFETIME = 30;
@@ -39,8 +36,7 @@ public final class Renewal implements AutoCloseable {
   private final Security security;
   private final KeyFile file;
   private final Issuer issuer;
-  private final CountDownLatch closed = new CountDownLatch(1);
-  private final Thread thread = Thread.ofPlatform().daemon().name("key").unstarted(this::run);
+  private final Upkeep upkeep = new Upkeep("key", this::look, END_LIMIT);
   private List<Long> stamp = List.of();
   private Instant notBefore = Instant.EPOCH;
 
@@ -55,7 +51,7 @@ public final class Renewal implements AutoCloseable {
 
   public static Renewal start(Security security, KeyFile file, Issuer issuer) {
     Renewal renewal = new Renewal(security, file, issuer);
-    renewal.thread.start();
+    renewal.upkeep.start();
     return renewal;
   }
 
@@ -69,15 +65,9 @@ public final class Renewal implements AutoCloseable {
     return now.isAfter(c.getNotAfter().toInstant().minus(lifetime(c).multipliedBy(2).dividedBy(3)));
   }
 
-  private void run() {
-    try {
-      do {
-        reread();
-        security.key().ifPresent(this::renewIfDue);
-      } while (!closed.await(LOOK.toMillis(), TimeUnit.MILLISECONDS));
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+  private void look() {
+    reread();
+    security.key().ifPresent(this::renewIfDue);
   }
 
   private void reread() {
@@ -127,11 +117,6 @@ public final class Renewal implements AutoCloseable {
   /** Waits for one that is under way: a key that only verbs use is renewed, too. */
   @Override
   public void close() {
-    closed.countDown();
-    try {
-      var unused = thread.join(END_LIMIT);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    }
+    upkeep.close();
   }
 }
