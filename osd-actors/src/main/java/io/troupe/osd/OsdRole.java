@@ -3,6 +3,8 @@ package io.troupe.osd;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.StreamEndpoint;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
@@ -13,6 +15,7 @@ import io.troupe.actors.stream.Referral;
 import io.troupe.actors.stream.StreamSettings;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.pekko.LsmStores;
+import io.troupe.osd.access.Capabilities;
 import io.troupe.osd.move.ClusterMrcs;
 import io.troupe.osd.move.Emptying;
 import io.troupe.osd.names.DamagedFiles;
@@ -35,6 +38,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
+import java.time.InstantSource;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
@@ -249,6 +253,18 @@ public final class OsdRole implements AutoCloseable {
 
   /** Begins to take object requests in; they go to the Replica entities. */
   public StreamEndpoint serve(Entities entities, StreamSettings streams, String host) {
+    return serve(
+        entities,
+        streams,
+        host,
+        (signer, number) -> CompletableFuture.completedFuture(Result.failed(Errno.ENOENT)));
+  }
+
+  /** The same where guests come. */
+  public StreamEndpoint serve(
+      Entities entities, StreamSettings streams, String host, Capabilities.Secrets secrets) {
+    Capabilities capabilities =
+        new Capabilities(osd, secrets, InstantSource.system(), streams.security()::refusedRequest);
     system
         .scheduler()
         .scheduleWithFixedDelay(
@@ -266,6 +282,9 @@ public final class OsdRole implements AutoCloseable {
             streams,
             host,
             (request, payload, responder) -> {
+              if (!capabilities.admit(request, payload, responder)) {
+                return;
+              }
               if (request.kind() == ObjectRequest.Kind.READ
                   && request.lengthBytes() >= Referral.LEAST_BYTES) {
                 sharing.asked(request.lengthBytes(), System.nanoTime());

@@ -3,6 +3,7 @@ package io.troupe.actors.across;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.serialization.Added;
+import java.util.List;
 
 /**
  * What one partition has to do for a change that concerns several. A share says what it expects to
@@ -41,8 +42,24 @@ public sealed interface Share {
    * @param newFileReplicas as its parent has it, see {@link
    *     io.troupe.actors.volume.FileDescription}
    */
-  record Make(int partition, long parent, int mode, int uid, int gid, @Added int newFileReplicas)
-      implements Share {}
+  record Make(
+      int partition,
+      long parent,
+      int mode,
+      int uid,
+      int gid,
+      @Added int newFileReplicas,
+      @Added List<Long> trees)
+      implements Share {
+    public Make {
+      trees = List.copyOf(trees);
+    }
+
+    /** In no tree. */
+    public Make(int partition, long parent, int mode, int uid, int gid, int newFileReplicas) {
+      this(partition, parent, mode, uid, gid, newFileReplicas, List.of());
+    }
+  }
 
   /** One more name of something that is no directory. */
   record Link(long inode) implements Share {

@@ -5,6 +5,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.serialization.Added;
 import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
 import java.time.Instant;
 import java.util.List;
@@ -74,6 +75,11 @@ public sealed interface DirectoryCommand {
    */
   record ChangeDurability(
       String volume, MetadataDurability durability, ActorRef<Result<Done>> replyTo)
+      implements DirectoryCommand {}
+
+  /** Switches something of a volume on or off; otherwise as {@link ChangeDurability}. */
+  record ChangeFeature(
+      String volume, VolumeFeature feature, boolean isOn, ActorRef<Result<Done>> replyTo)
       implements DirectoryCommand {}
 
   /**

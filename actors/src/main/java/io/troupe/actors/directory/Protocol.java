@@ -53,7 +53,10 @@ public final class Protocol {
   /** In which mounts hold delegations, and changes can be watched. */
   public static final int DELEGATIONS = 14;
 
-  public static final int NEWEST = DELEGATIONS;
+  /** In which keys have grants, and volumes trees, quotas and an audit log. */
+  public static final int GRANTS = 15;
+
+  public static final int NEWEST = GRANTS;
 
   private Protocol() {}
 }

@@ -1,6 +1,7 @@
 package io.troupe.actors.fs;
 
 import io.troupe.actors.serialization.Added;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
 
@@ -13,6 +14,8 @@ import java.util.function.Consumer;
  * @param truncateEpoch counts the file's truncates; orders sizes: the size of a higher epoch is
  *     newer, within an epoch the larger one
  * @param btime when it was made; empty for what an earlier version has made
+ * @param trees directories at or above it that have a quota or a client's key of their own;
+ *     ascending
  */
 public record Attributes(
     long inode,
@@ -26,9 +29,47 @@ public record Attributes(
     FileTime atime,
     FileTime mtime,
     FileTime ctime,
-    @Added Optional<FileTime> btime) {
+    @Added Optional<FileTime> btime,
+    @Added List<Long> trees) {
   /** Keeps byte offsets well within what objects and sizes can be counted in. */
   public static final long MAX_SIZE_BYTES = 1L << 53;
+
+  /** So many may lie within each other. */
+  public static final int MAX_TREES = 8;
+
+  public Attributes {
+    trees = List.copyOf(trees);
+  }
+
+  /** Of something that lies in no tree. */
+  public Attributes(
+      long inode,
+      int mode,
+      int nlink,
+      int uid,
+      int gid,
+      int rdev,
+      long sizeBytes,
+      int truncateEpoch,
+      FileTime atime,
+      FileTime mtime,
+      FileTime ctime,
+      Optional<FileTime> btime) {
+    this(
+        inode,
+        mode,
+        nlink,
+        uid,
+        gid,
+        rdev,
+        sizeBytes,
+        truncateEpoch,
+        atime,
+        mtime,
+        ctime,
+        btime,
+        List.of());
+  }
 
   /** Of something of which nobody knows when it was made. */
   public Attributes(
@@ -71,6 +112,7 @@ public record Attributes(
     FileTime mtime;
     FileTime ctime;
     Optional<FileTime> btime;
+    List<Long> trees;
 
     Copy(Attributes from) {
       this.from = from;
@@ -84,6 +126,7 @@ public record Attributes(
       this.mtime = from.mtime;
       this.ctime = from.ctime;
       this.btime = from.btime;
+      this.trees = from.trees;
     }
 
     Attributes made() {
@@ -99,7 +142,8 @@ public record Attributes(
           atime,
           mtime,
           ctime,
-          btime);
+          btime,
+          trees);
     }
   }
 
@@ -145,6 +189,10 @@ public record Attributes(
           c.mtime = newMtime;
           c.ctime = newCtime;
         });
+  }
+
+  public Attributes withTrees(List<Long> newTrees) {
+    return with(c -> c.trees = newTrees);
   }
 
   public FileType type() {

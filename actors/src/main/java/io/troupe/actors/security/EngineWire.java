@@ -5,7 +5,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import javax.net.ssl.SSLEngine;
+import java.util.Optional;
 import javax.net.ssl.SSLEngineResult;
 import javax.net.ssl.SSLEngineResult.HandshakeStatus;
 import javax.net.ssl.SSLEngineResult.Status;
@@ -19,7 +19,7 @@ final class EngineWire implements Wire {
   /** So much goes out at once. */
   private static final int BATCH_BYTES = 4 * RECORD_BYTES;
 
-  private final SSLEngine engine;
+  private final GuardedEngine engine;
   private final Out out;
   private volatile boolean ready;
 
@@ -31,7 +31,7 @@ final class EngineWire implements Wire {
   private final ByteBuffer gathered = ByteBuffer.allocate(2 * RECORD_BYTES);
   private final ByteBuffer opened = ByteBuffer.allocate(RECORD_BYTES);
 
-  EngineWire(SSLEngine engine, Out out) {
+  EngineWire(GuardedEngine engine, Out out) {
     this.engine = engine;
     this.out = out;
   }
@@ -158,5 +158,10 @@ final class EngineWire implements Wire {
       task.run();
     }
     seal();
+  }
+
+  @Override
+  public Optional<Bearer> guest() {
+    return engine.guest();
   }
 }

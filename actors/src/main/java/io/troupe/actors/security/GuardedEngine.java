@@ -1,6 +1,7 @@
 package io.troupe.actors.security;
 
 import java.nio.ByteBuffer;
+import java.util.Optional;
 import java.util.function.Consumer;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLEngineResult;
@@ -12,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The JDK's engine, and what it does not do: ends a connection whose key is withdrawn meanwhile,
- * says why one is refused, and passes bytes on as they are where the {@link Mode} allows that and
- * the first one is none of TLS.
+ * says why one is refused, keeps guests from what is for nodes, and passes bytes on as they are
+ * where the {@link Mode} allows that and the first one is none of TLS.
  */
 final class GuardedEngine extends SSLEngine {
   /** TLS begins with it, and nothing that Troupe says without. */
@@ -34,8 +35,18 @@ final class GuardedEngine extends SSLEngine {
   private final Mode mode;
   private final Consumer<String> refused;
   private volatile State state;
+  private volatile boolean isFinished;
 
-  GuardedEngine(SSLEngine tls, Trust trust, Mode mode, Consumer<String> refused) {
+  /** What a guest is told where nothing is taken of it; empty where guests are served. */
+  private final Optional<ByteBuffer> signpost;
+
+  GuardedEngine(
+      SSLEngine tls,
+      Trust trust,
+      Mode mode,
+      Optional<ByteBuffer> signpost,
+      Consumer<String> refused) {
+    this.signpost = signpost;
     this.tls = tls;
     this.trust = trust;
     this.mode = mode;
@@ -60,8 +71,23 @@ final class GuardedEngine extends SSLEngine {
       case UNDECIDED -> HandshakeStatus.NEED_UNWRAP;
       case BEGINS_PLAIN -> HandshakeStatus.NEED_WRAP;
       case PLAIN, OVER -> HandshakeStatus.NOT_HANDSHAKING;
-      case TLS -> tls.getHandshakeStatus();
+      case TLS -> owesSignpost() ? HandshakeStatus.NEED_WRAP : tls.getHandshakeStatus();
     };
+  }
+
+  Optional<Bearer> guest() {
+    return trust.guest();
+  }
+
+  private boolean owesSignpost() {
+    return isFinished
+        && signpost.filter(ByteBuffer::hasRemaining).isPresent()
+        && guest().isPresent();
+  }
+
+  private SSLEngineResult tellSignpost(ByteBuffer to) throws SSLException {
+    SSLEngineResult told = tls.wrap(signpost.orElseThrow(), to);
+    return new SSLEngineResult(told.getStatus(), getHandshakeStatus(), 0, told.bytesProduced());
   }
 
   @Override
@@ -75,7 +101,8 @@ final class GuardedEngine extends SSLEngine {
     return switch (state) {
       case UNDECIDED -> result(Status.OK, 0);
       case OVER -> result(Status.CLOSED, 0);
-      case TLS -> guarded(() -> tls.wrap(from, offset, length, to));
+      case TLS ->
+          guarded(() -> owesSignpost() ? tellSignpost(to) : tls.wrap(from, offset, length, to));
       case BEGINS_PLAIN, PLAIN -> {
         int bytes = 0;
         for (int i = offset; i < offset + length; i++) {
@@ -99,6 +126,9 @@ final class GuardedEngine extends SSLEngine {
         SSLEngineResult opened = guarded(() -> tls.unwrap(from, to, offset, length));
         if (opened.bytesProduced() > 0 && !trust.hasAdmitted()) {
           throw refuse(Security.NO_KEY);
+        }
+        if (opened.bytesProduced() > 0 && signpost.isPresent() && guest().isPresent()) {
+          throw refuse(guest().orElseThrow() + " has sent what only nodes say to each other");
         }
         yield opened;
       }
@@ -137,7 +167,9 @@ final class GuardedEngine extends SSLEngine {
       throw refuse(trust.refusal().get());
     }
     try {
-      return step.take();
+      SSLEngineResult result = step.take();
+      isFinished |= result.getHandshakeStatus() == HandshakeStatus.FINISHED;
+      return result;
     } catch (SSLException e) {
       trust.refusal().or(() -> Causes.of(e)).ifPresent(refused);
       throw e;

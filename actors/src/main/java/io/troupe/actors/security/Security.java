@@ -1,5 +1,7 @@
 package io.troupe.actors.security;
 
+import io.troupe.actors.access.Grant;
+import java.nio.ByteBuffer;
 import java.security.cert.X509Certificate;
 import java.util.HashMap;
 import java.util.List;
@@ -35,6 +37,7 @@ public final class Security extends Setup {
 
   private final Mode mode;
   private volatile Optional<Key> key;
+  private volatile byte[] signpost = new byte[0];
   private final Set<String> withdrawn = ConcurrentHashMap.newKeySet();
   private final Map<String, Long> told = new HashMap<>();
 
@@ -82,23 +85,46 @@ public final class Security extends Setup {
    * @param connects else it is the side that has accepted it
    */
   public SSLEngine engine(boolean connects) {
+    return engine(connects, Optional.of(ByteBuffer.wrap(signpost)));
+  }
+
+  private GuardedEngine engine(boolean connects, Optional<ByteBuffer> forGuests) {
     Trust trust = trust();
     SSLEngine tls = trust.context(key).createSSLEngine();
     tls.setUseClientMode(connects);
     SSLParameters parameters = Trust.parameters();
     parameters.setNeedClientAuth(true);
     tls.setSSLParameters(parameters);
-    return new GuardedEngine(tls, trust, mode, this::refused);
+    return new GuardedEngine(tls, trust, mode, forGuests, this::refused);
   }
 
   /** For a connection that this process has made. */
   public Wire connecting(Wire.Out out) {
-    return mode.speaksTls() ? new EngineWire(engine(true), out) : Wire.plain(out);
+    return mode.speaksTls() ? new EngineWire(engine(true, Optional.empty()), out) : Wire.plain(out);
   }
 
-  /** For one that it has accepted. */
+  /** For one that it has accepted, of a node. */
   public Wire accepting(Wire.Out out) {
-    return mode == Mode.NONE ? Wire.plain(out) : new EngineWire(engine(false), out);
+    return accepting(out, Optional.of(ByteBuffer.allocate(0)));
+  }
+
+  /** The same of anybody: who reads has to ask for {@link Wire#guest}. */
+  public Wire acceptingGuests(Wire.Out out) {
+    return accepting(out, Optional.empty());
+  }
+
+  private Wire accepting(Wire.Out out, Optional<ByteBuffer> forGuests) {
+    return mode == Mode.NONE ? Wire.plain(out) : new EngineWire(engine(false, forGuests), out);
+  }
+
+  /** What a guest is told from now on that comes to the port of the cluster. */
+  public void tellGuests(byte[] bytes) {
+    signpost = bytes;
+  }
+
+  /** That of this process, where it is a guest of its cluster. */
+  public Optional<Grant> grant() {
+    return mode.speaksTls() ? key.flatMap(Key::bearer).flatMap(Bearer::grant) : Optional.empty();
   }
 
   /** Tells of somebody who has said something without TLS. */
@@ -107,11 +133,20 @@ public final class Security extends Setup {
   }
 
   /** Logs it, unless the same was lately. */
-  public synchronized void refused(String cause) {
+  public void refused(String cause) {
+    tell("connection-refused", cause);
+  }
+
+  /** The same of something that a guest has asked for. */
+  public void refusedRequest(String cause) {
+    tell("request-refused", cause);
+  }
+
+  private synchronized void tell(String event, String cause) {
     long now = System.nanoTime();
     told.values().removeIf(at -> now - at > TELL_AGAIN_NANOS);
     if (told.size() < MOST_CAUSES && told.putIfAbsent(cause, now) == null) {
-      LOG.warn("event=connection-refused cause=\"{}\"", cause);
+      LOG.warn("event={} cause=\"{}\"", event, cause);
     }
   }
 

@@ -83,6 +83,11 @@ public final class Trust extends X509ExtendedTrustManager {
     return bearer;
   }
 
+  /** The same, where that has a grant. */
+  Optional<Bearer> guest() {
+    return bearer.filter(b -> b.grant().isPresent());
+  }
+
   /** Why the other side is not let in, or not any more. */
   public Optional<String> refusal() {
     Optional<Bearer> known = bearer;
@@ -125,6 +130,9 @@ public final class Trust extends X509ExtendedTrustManager {
     if (shown.filter(isWithdrawn).isPresent()) {
       throw refuse(withdrawn(shown.get()));
     }
+    if (Bearer.isUnreadable(chain[0].getSubjectX500Principal().getName())) {
+      throw refuse(whose + " has rights that this version does not know");
+    }
     bearer = shown;
     admitted = true;
   }
@@ -165,6 +173,10 @@ public final class Trust extends X509ExtendedTrustManager {
 
   @Override
   public void checkServerTrusted(X509Certificate[] chain, String type) throws CertificateException {
+    Optional<Bearer> guest = Bearer.of(chain[0]).filter(b -> b.grant().isPresent());
+    if (guest.isPresent()) {
+      throw refuse("who answers has the key of " + guest.get() + ", and is no node");
+    }
     check(chain, rules -> rules.checkServerTrusted(chain, type));
   }
 

@@ -2,6 +2,7 @@ package io.troupe.actors.security;
 
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Optional;
 
 /**
  * One end of a stream of bytes, encrypted where that is wanted. It does no I/O: what comes in is
@@ -27,6 +28,11 @@ public interface Wire {
 
   /** Whether the handshake is over. */
   boolean isReady();
+
+  /** Who is at the other end, where that has a grant. */
+  default Optional<Bearer> guest() {
+    return Optional.empty();
+  }
 
   /** One that changes nothing. */
   static Wire plain(Out out) {

@@ -1,9 +1,13 @@
 package io.troupe.actors.serialization;
 
+import io.troupe.actors.access.Protection;
+import io.troupe.actors.access.SecretWanted;
 import io.troupe.actors.across.Climbed;
 import io.troupe.actors.across.Share;
 import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.across.Vote;
+import io.troupe.actors.audit.AuditEntry;
+import io.troupe.actors.audit.AuditPage;
 import io.troupe.actors.delegation.Claimed;
 import io.troupe.actors.delegation.Deferred;
 import io.troupe.actors.delegation.Recall;
@@ -61,6 +65,12 @@ import io.troupe.actors.locks.LockWish;
 import io.troupe.actors.locks.LocksTold;
 import io.troupe.actors.notice.Notice;
 import io.troupe.actors.notice.Notices;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Amount;
+import io.troupe.actors.quota.Lent;
+import io.troupe.actors.quota.Quota;
+import io.troupe.actors.quota.Returned;
+import io.troupe.actors.quota.Voucher;
 import io.troupe.actors.replica.ByteRange;
 import io.troupe.actors.replica.FormerOsd;
 import io.troupe.actors.replica.MoveStatus;
@@ -83,7 +93,10 @@ import io.troupe.actors.volume.OpenCount;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.PendingCut;
 import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.Requester;
+import io.troupe.actors.volume.Sighting;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.actors.volume.XattrMode;
 
@@ -336,5 +349,37 @@ public final class ActorsRegistrations implements KryoRegistrations {
         Deferred.Rename.class,
         Deferred.SetAttributes.class,
         Deferred.ReportSize.class);
+    r.addAll(
+        640,
+        Protection.class,
+        Requester.class,
+        Sighting.class,
+        VolumeFeature.class,
+        DirectoryCommand.ChangeFeature.class,
+        VolumeCommand.GetProtection.class,
+        VolumeCommand.Enclose.class,
+        Account.class,
+        Account.Kind.class,
+        Amount.class,
+        Quota.class,
+        Voucher.class,
+        Lent.class,
+        Lent.Verdict.class,
+        Returned.class,
+        VolumeCommand.GetQuotas.class,
+        VolumeCommand.ListQuotas.class,
+        VolumeCommand.SetQuota.class,
+        VolumeCommand.Writer.class,
+        VolumeCommand.Vouch.class,
+        VolumeCommand.ReturnVoucher.class,
+        VolumeCommand.Borrow.class,
+        VolumeCommand.Collect.class,
+        AuditEntry.class,
+        AuditEntry.Action.class,
+        AuditEntry.Target.class,
+        AuditPage.class,
+        VolumeCommand.Audit.class,
+        VolumeCommand.ReadAudit.class,
+        SecretWanted.class);
   }
 }

@@ -10,6 +10,7 @@ import java.io.NotSerializableException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.ServiceLoader;
 import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -223,12 +224,26 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
    * @param asker takes the answer: comes in the place of who was left open there
    */
   public Object fromBinary(byte[] request, ActorRef<?> asker) {
+    return fromBinary(request, asker, Optional.empty());
+  }
+
+  /** The same of who may name no actor of the cluster. */
+  public Object fromBinary(byte[] request, ActorRef<?> asker, Others others) {
+    try {
+      return fromBinary(request, asker, Optional.of(others));
+    } catch (StackOverflowError e) {
+      throw new SerializationException("values within values without end");
+    }
+  }
+
+  private Object fromBinary(byte[] request, ActorRef<?> asker, Optional<Others> others) {
     if (request.length == 0 || Format.of(request[0]) != Format.WITH_LENGTHS) {
       throw new SerializationException("no request");
     }
     Worker w = workers.obtain();
     try {
       Values.setAsker(w.kryo, asker);
+      others.ifPresent(o -> Values.setOthers(w.kryo, o));
       return read(w.kryo, request);
     } finally {
       giveBack(w);

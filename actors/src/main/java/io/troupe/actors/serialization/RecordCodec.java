@@ -8,7 +8,9 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.lang.reflect.Constructor;
+import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
+import java.lang.reflect.Type;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Arrays;
@@ -63,6 +65,10 @@ final class RecordCodec extends Serializer<Object> {
   private final int lengthBytes;
 
   private final Class<?>[] componentTypes;
+
+  /** Of what lists, sets and optionals hold, which no constructor checks. */
+  private final Class<?>[] elementTypes;
+
   private final MethodHandle[] accessors;
   private final MethodHandle constructor;
 
@@ -75,6 +81,8 @@ final class RecordCodec extends Serializer<Object> {
     this.componentTypes =
         Arrays.stream(components).map(RecordComponent::getType).toArray(Class<?>[]::new);
     this.kinds = Arrays.stream(componentTypes).map(RecordCodec::kindOf).toArray(Kind[]::new);
+    this.elementTypes =
+        Arrays.stream(components).map(RecordCodec::elementType).toArray(Class<?>[]::new);
     this.first = countFirst(components);
     this.lengthBytes = Arrays.stream(kinds).anyMatch(RecordCodec::mayBeLong) ? WIDE : 1;
     try {
@@ -94,6 +102,35 @@ final class RecordCodec extends Serializer<Object> {
               .asType(MethodType.methodType(Object.class, Object[].class));
     } catch (ReflectiveOperationException e) {
       throw new SerializationException("cannot reach the components of " + type.getName(), e);
+    }
+  }
+
+  private static Class<?> elementType(RecordComponent component) {
+    Type element =
+        component.getGenericType() instanceof ParameterizedType p
+            ? p.getActualTypeArguments()[0]
+            : Object.class;
+    return (element instanceof ParameterizedType p ? p.getRawType() : element) instanceof Class<?> c
+        ? c
+        : Object.class;
+  }
+
+  private List<Object> checked(List<Object> elements, int component) {
+    for (Object element : elements) {
+      check(element, component);
+    }
+    return elements;
+  }
+
+  private Optional<Object> checked(Optional<Object> element, int component) {
+    element.ifPresent(e -> check(e, component));
+    return element;
+  }
+
+  private void check(Object element, int component) {
+    if (!elementTypes[component].isInstance(element)) {
+      throw new SerializationException(
+          "a " + element.getClass().getName() + " in " + type.getName());
     }
   }
 
@@ -257,9 +294,9 @@ final class RecordCodec extends Serializer<Object> {
             case BOOLEAN -> in.readBoolean();
             case TEXT -> values.readText(in);
             case BYTES -> values.readBytes(in);
-            case LIST -> values.readList(kryo, in);
-            case SET -> Set.copyOf(values.readList(kryo, in));
-            case OPTIONAL -> values.readOptional(kryo, in);
+            case LIST -> checked(values.readList(kryo, in), i);
+            case SET -> Set.copyOf(checked(values.readList(kryo, in), i));
+            case OPTIONAL -> checked(values.readOptional(kryo, in), i);
             case OPTIONAL_INT -> values.readOptionalInt(in);
             case ACTOR -> values.readActor(kryo, in);
             case UUID -> values.readUuid(in);

@@ -7,11 +7,11 @@ package io.troupe.actors.serialization;
 public final class SerializationException extends RuntimeException {
   private static final long serialVersionUID = 1L;
 
-  SerializationException(String message) {
+  public SerializationException(String message) {
     super(message);
   }
 
-  SerializationException(String message, Throwable cause) {
+  public SerializationException(String message, Throwable cause) {
     super(message, cause);
   }
 }

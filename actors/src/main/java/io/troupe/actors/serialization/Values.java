@@ -43,6 +43,7 @@ final class Values {
   private static final int INSTANT = 11;
 
   private static final Object ASKER = "asker";
+  private static final Object OTHERS = "others";
 
   private final ActorRefResolver resolver;
 
@@ -187,6 +188,17 @@ final class Values {
     kryo.getGraphContext().put(ASKER, asker);
   }
 
+  /** All other actors in the next object are what this makes of their addresses. */
+  @SuppressWarnings("unchecked")
+  static void setOthers(Kryo kryo, Others others) {
+    kryo.getGraphContext().put(OTHERS, others);
+  }
+
+  @SuppressWarnings("unchecked")
+  private static @Nullable Object others(Kryo kryo) {
+    return kryo.getGraphContext().get(OTHERS);
+  }
+
   @SuppressWarnings("unchecked")
   private static @Nullable Object asker(Kryo kryo) {
     return kryo.getGraphContext().get(ASKER);
@@ -200,7 +212,9 @@ final class Values {
   ActorRef<?> readActor(Kryo kryo, Input in) {
     String text = readText(in);
     if (!text.isEmpty()) {
-      return resolver.resolveActorRef(text);
+      return others(kryo) instanceof Others others
+          ? others.at(text)
+          : resolver.resolveActorRef(text);
     }
     if (asker(kryo) instanceof ActorRef<?> asker) {
       return asker;

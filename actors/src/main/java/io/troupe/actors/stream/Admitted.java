@@ -1,7 +1,9 @@
 package io.troupe.actors.stream;
 
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.security.Bearer;
 import java.lang.foreign.MemorySegment;
+import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 
@@ -20,6 +22,11 @@ final class Admitted implements Responder {
     void ok(Admitted request, MemorySegment bytes, long incarnation, long end, long rank);
 
     void failed(Admitted request, Errno errno, String detail);
+
+    /** See {@link Responder#guest}. */
+    default Optional<Bearer> guest() {
+      return Optional.empty();
+    }
   }
 
   private enum State {
@@ -59,6 +66,11 @@ final class Admitted implements Responder {
   /** Not to be touched any more when it does not wait. */
   MemorySegment payload() {
     return payload.segment();
+  }
+
+  @Override
+  public Optional<Bearer> guest() {
+    return asker.guest();
   }
 
   boolean waits() {

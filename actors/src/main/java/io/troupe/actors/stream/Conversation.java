@@ -200,7 +200,7 @@ final class Conversation implements Assembly.Target {
         yield Optional.empty();
       }
       case REPLY -> reply(frame);
-      case HELLO, READ, WRITE, REWRITE, PING, BYE -> Optional.empty();
+      case HELLO, READ, WRITE, REWRITE, SHOW, PING, BYE -> Optional.empty();
     };
   }
 

@@ -48,6 +48,9 @@ import org.agrona.MutableDirectBuffer;
  * there writes the zeros that it carries. So does who gets them as a REWRITE, which has no room to
  * say so.
  *
+ * <p>A SHOW is a WRITE whose bytes are a capability. Guests alone send one, of which no cluster
+ * with an OSD of an earlier version has any.
+ *
  * <p>HELLO carries the reply stream's id in {@code length}, the client in {@code correlation}, as
  * payload the channel of the reply stream and, in a second line, the OSD that it is meant for, see
  * {@link #greeting}; WELCOME and PONG the window's bytes in {@code length} and its requests in
@@ -176,7 +179,8 @@ record Frame(
     PING,
     PONG,
     BYE,
-    REWRITE
+    REWRITE,
+    SHOW
   }
 
   static Frame control(Kind kind, long connection, int length, int offset, MemorySegment payload) {
@@ -232,9 +236,11 @@ record Frame(
   static Frame request(
       long connection, long correlation, ObjectRequest r, long beginBy, MemorySegment payload) {
     return new Frame(
-        r.kind() == ObjectRequest.Kind.READ
-            ? Kind.READ
-            : r.rewrite().isPresent() ? Kind.REWRITE : Kind.WRITE,
+        switch (r.kind()) {
+          case READ -> Kind.READ;
+          case SHOW -> Kind.SHOW;
+          case WRITE, PUNCH -> r.rewrite().isPresent() ? Kind.REWRITE : Kind.WRITE;
+        },
         r.set(),
         correlation,
         connection,
@@ -324,6 +330,9 @@ record Frame(
   private ObjectRequest.Kind requestKind() {
     if (kind == Kind.READ) {
       return ObjectRequest.Kind.READ;
+    }
+    if (kind == Kind.SHOW) {
+      return ObjectRequest.Kind.SHOW;
     }
     return kind == Kind.WRITE && end == PUNCHES
         ? ObjectRequest.Kind.PUNCH
@@ -490,7 +499,7 @@ record Frame(
   private void check() {
     checkErrnoOrSet();
     switch (kind) {
-      case READ, WRITE, REWRITE -> {
+      case READ, WRITE, REWRITE, SHOW -> {
         checkRange(object, offset, length);
         if (truncateEpoch < 0 || viewVersion < 0) {
           throw new IllegalArgumentException(
@@ -532,7 +541,7 @@ record Frame(
     int highest =
         switch (kind) {
           case REPLY -> MAX_ERRNO;
-          case READ, WRITE, REWRITE -> Integer.MAX_VALUE;
+          case READ, WRITE, REWRITE, SHOW -> Integer.MAX_VALUE;
           case HELLO, WELCOME, PING, PONG, BYE -> 0;
         };
     if (errnoOrSet < 0 || errnoOrSet > highest) {

@@ -28,12 +28,19 @@ public record ObjectRequest(
     int set,
     Optional<Rewrite> rewrite,
     Optional<Referral> referral) {
+  /** From this view on a write is a copy that another OSD sends. */
+  public static final int COPIES = 1 << 30;
+
   /** What is asked for. */
   public enum Kind {
     READ,
     WRITE,
     /** A write of zeros that need take no space. */
-    PUNCH
+    PUNCH,
+    /**
+     * Its bytes are a {@link io.troupe.actors.access.Capability}, for what a guest asks behind it.
+     */
+    SHOW
   }
 
   /**

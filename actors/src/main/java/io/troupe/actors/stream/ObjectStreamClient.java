@@ -1,5 +1,6 @@
 package io.troupe.actors.stream;
 
+import io.troupe.actors.access.Grant;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -161,8 +162,10 @@ public final class ObjectStreamClient implements AutoCloseable {
 
   private Route route(StreamEndpoint osd) {
     Path directory = Path.of(osd.driverDirectory());
+    // Shared memory tells nobody whose key it is.
     if (osd.hostId().equals(hostId)
         && Files.isDirectory(directory)
+        && settings.security().grant().filter(Grant::isLimited).isEmpty()
         && (settings.security().mode() == Mode.NONE || DriverDirectories.isOfThisUser(directory))) {
       if (!DriverDirectories.isAlive(directory)) {
         // Found at once, while Aeron would wait for it for ten seconds.

@@ -1,6 +1,7 @@
 package io.troupe.actors.stream;
 
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.security.Bearer;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -44,6 +45,11 @@ final class Reception {
     Optional<FrameSink> made(long way, String channel, int stream);
 
     void abandon(long way);
+
+    /** Whose key a client has shown, where that has a grant. */
+    default Optional<Bearer> guest(Peer.Origin origin) {
+      return Optional.empty();
+    }
   }
 
   /** A client that said hello and whose way back is being made. */
@@ -324,7 +330,7 @@ final class Reception {
       }
       peer.heard(clock.getAsLong());
       switch (frame.kind()) {
-        case READ, WRITE, REWRITE -> {
+        case READ, WRITE, REWRITE, SHOW -> {
           return admit(frame, peer);
         }
         case PING -> {
@@ -380,7 +386,12 @@ final class Reception {
     }
     Admitted request =
         new Admitted(
-            frame.toRequest(), payload.get(), frame.stamp(), clock, rules, new Answer(peer, frame));
+            frame.toRequest(),
+            payload.get(),
+            frame.stamp(),
+            clock,
+            rules,
+            new Answer(peer, frame, ways.guest(peer.origin())));
     peer.took(request);
     return Optional.of(new Incoming(request, frame.kind()));
   }
@@ -478,9 +489,17 @@ final class Reception {
     private final Peer peer;
     private final Frame frame;
 
-    Answer(Peer peer, Frame frame) {
+    private final Optional<Bearer> guest;
+
+    Answer(Peer peer, Frame frame, Optional<Bearer> guest) {
       this.peer = peer;
       this.frame = frame;
+      this.guest = guest;
+    }
+
+    @Override
+    public Optional<Bearer> guest() {
+      return guest;
     }
 
     @Override

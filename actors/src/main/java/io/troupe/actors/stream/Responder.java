@@ -1,7 +1,9 @@
 package io.troupe.actors.stream;
 
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.security.Bearer;
 import java.lang.foreign.MemorySegment;
+import java.util.Optional;
 
 /** Answers one request, once, from any thread. Its payload is valid until then. */
 public interface Responder {
@@ -53,4 +55,9 @@ public interface Responder {
   }
 
   void failed(Errno errno, String detail);
+
+  /** Who asks, where that is not trusted as a node is. */
+  default Optional<Bearer> guest() {
+    return Optional.empty();
+  }
 }

@@ -3,6 +3,7 @@ package io.troupe.actors.stream;
 import io.aeron.logbuffer.FragmentHandler;
 import io.aeron.logbuffer.FrameDescriptor;
 import io.aeron.logbuffer.Header;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Pieces;
 import io.troupe.actors.security.Security;
 import io.troupe.actors.security.Wire;
@@ -92,7 +93,7 @@ final class Tunnel implements FrameSink, FragmentHandler {
 
   /** An OSD's end, whose way back is still to be made. */
   static Tunnel accept(Security security, Assembly assembly) {
-    return new Tunnel(security::accepting, assembly);
+    return new Tunnel(security::acceptingGuests, assembly);
   }
 
   /** Which it owns from now on. */
@@ -102,6 +103,10 @@ final class Tunnel implements FrameSink, FragmentHandler {
 
   boolean isReady() {
     return wire.isReady();
+  }
+
+  Optional<Bearer> guest() {
+    return wire.guest();
   }
 
   boolean isOver() {

@@ -3,6 +3,7 @@ package io.troupe.actors.stream;
 import io.aeron.logbuffer.FragmentHandler;
 import io.aeron.logbuffer.FrameDescriptor;
 import io.aeron.logbuffer.Header;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Causes;
 import io.troupe.actors.security.Mode;
 import io.troupe.actors.security.Security;
@@ -171,6 +172,12 @@ final class Tunnels implements FragmentHandler {
   Reception.Ways back() {
     return new Reception.Ways() {
       private final Map<Long, Tunnel> chosen = new HashMap<>();
+
+      @Override
+      public Optional<Bearer> guest(Peer.Origin origin) {
+        Known k = origin.sameHost() ? null : known.get(origin.session());
+        return k == null ? Optional.empty() : k.tunnel.guest();
+      }
 
       @Override
       public String source(Peer.Origin origin) {

@@ -3,6 +3,7 @@ package io.troupe.actors.volume;
 import io.troupe.actors.serialization.Added;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.List;
 import java.util.Optional;
 
 /**
@@ -28,7 +29,48 @@ public record Attempt(
     @Added long untilMicros,
     @Added Optional<MetadataDurability> durability,
     @Added long holder,
-    @Added boolean alone) {
+    @Added boolean alone,
+    @Added Optional<Requester> requester,
+    @Added List<Sighting> sightings) {
+  public Attempt {
+    sightings = List.copyOf(sightings);
+  }
+
+  /** Of a client that does not say who it is. */
+  public Attempt(
+      OperationId operation,
+      boolean again,
+      long incarnation,
+      long untilMicros,
+      Optional<MetadataDurability> durability,
+      long holder,
+      boolean alone) {
+    this(
+        operation,
+        again,
+        incarnation,
+        untilMicros,
+        durability,
+        holder,
+        alone,
+        Optional.empty(),
+        List.of());
+  }
+
+  /** The same for that one, as long as these names stay as they are. */
+  public Attempt by(Requester who, List<Sighting> seen) {
+    return new Attempt(
+        operation,
+        again,
+        incarnation,
+        untilMicros,
+        durability,
+        holder,
+        alone,
+        Optional.of(who),
+        seen);
+  }
+
   /** Of a client without delegations. */
   public Attempt(
       OperationId operation,
@@ -41,7 +83,16 @@ public record Attempt(
 
   /** The same, of a holder. */
   public Attempt heldBy(long by, boolean wantsAlone) {
-    return new Attempt(operation, again, incarnation, untilMicros, durability, by, wantsAlone);
+    return new Attempt(
+        operation,
+        again,
+        incarnation,
+        untilMicros,
+        durability,
+        by,
+        wantsAlone,
+        requester,
+        sightings);
   }
 
   /** Of a client that does not say by which durability it goes. */
@@ -67,6 +118,14 @@ public record Attempt(
   /** What there is to know when both have come: the client has asked more than once. */
   public Attempt joinedBy(Attempt other) {
     return new Attempt(
-        operation, true, other.incarnation, other.untilMicros, other.durability, holder, alone);
+        operation,
+        true,
+        other.incarnation,
+        other.untilMicros,
+        other.durability,
+        holder,
+        alone,
+        requester,
+        sightings);
   }
 }

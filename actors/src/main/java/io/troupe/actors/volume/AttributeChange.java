@@ -157,4 +157,11 @@ public record AttributeChange(
     return new AttributeChange(
         mode, uid, gid, atime, mtime, ctime, clearPrivileges, clearSetGid, replicas);
   }
+
+  /** Whether it only notes that something was read. */
+  public boolean isOfReader() {
+    return atime.isPresent()
+        && ctime.isPresent()
+        && equals(NONE.withAtime(atime.get()).withCtime(ctime.get()));
+  }
 }

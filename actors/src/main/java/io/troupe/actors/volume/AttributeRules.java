@@ -60,7 +60,8 @@ public final class AttributeRules {
         now,
         now,
         now,
-        Optional.of(now));
+        Optional.of(now),
+        directory.trees());
   }
 
   /** Something about the inode itself has changed, perhaps its number of names. */

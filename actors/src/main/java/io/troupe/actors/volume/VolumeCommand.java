@@ -1,12 +1,16 @@
 package io.troupe.actors.volume;
 
+import io.troupe.actors.access.Protection;
 import io.troupe.actors.across.Climbed;
 import io.troupe.actors.across.Share;
 import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.across.Vote;
 import io.troupe.actors.ask.Refusable;
+import io.troupe.actors.audit.AuditEntry;
+import io.troupe.actors.audit.AuditPage;
 import io.troupe.actors.delegation.Claimed;
 import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.delegation.Reserved;
 import io.troupe.actors.delegation.Taken;
 import io.troupe.actors.delegation.Term;
@@ -23,6 +27,12 @@ import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockWish;
 import io.troupe.actors.locks.LocksTold;
 import io.troupe.actors.notice.Notices;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Amount;
+import io.troupe.actors.quota.Lent;
+import io.troupe.actors.quota.Quota;
+import io.troupe.actors.quota.Returned;
+import io.troupe.actors.quota.Voucher;
 import io.troupe.actors.serialization.Added;
 import io.troupe.actors.session.SessionEvent;
 import java.time.Duration;
@@ -95,6 +105,95 @@ public sealed interface VolumeCommand {
       inodes = List.copyOf(inodes);
     }
   }
+
+  /**
+   * For a gate; it waits for no delegation.
+   *
+   * @param name in the inode, or {@link Name#NONE}
+   */
+  record GetProtection(long inode, Name name, ActorRef<Result<Protection>> replyTo)
+      implements Read {}
+
+  /** This partition's part of these accounts. */
+  record GetQuotas(List<Account> accounts, ActorRef<Result<List<Quota>>> replyTo) implements Read {
+    public GetQuotas {
+      accounts = List.copyOf(accounts);
+    }
+  }
+
+  /** The same of some that it knows, behind one; none at the end. */
+  record ListQuotas(Optional<Account> after, ActorRef<Result<List<Quota>>> replyTo)
+      implements Read {}
+
+  /** Some entries of the audit log, from a number on. */
+  record ReadAudit(long from, ActorRef<Result<AuditPage>> replyTo) implements Read {}
+
+  // ---- trees, quotas and the audit log
+
+  /**
+   * Has inodes of this partition count in a tree from now on; those that are gone are passed over.
+   * Answered with how many did not before. E2BIG for one that lies in too many.
+   *
+   * @param parent the directory in which they were found
+   * @param inodes at most {@link #MAX_ENCLOSED}
+   */
+  record Enclose(long tree, long parent, List<Long> inodes, ActorRef<Result<Integer>> replyTo)
+      implements Asked {
+    public Enclose {
+      inodes = List.copyOf(inodes);
+    }
+  }
+
+  int MAX_ENCLOSED = 1_024;
+
+  /**
+   * To each partition, the first one last. Answered with whether all of its inodes are counted; to
+   * be asked again until they are.
+   */
+  record SetQuota(Account account, Amount limit, ActorRef<Result<Boolean>> replyTo)
+      implements Asked {}
+
+  /** A client that writes to a file, and the number of its message. */
+  record Writer(long inode, long id, long number) {}
+
+  /**
+   * Asks for room to make a file so long. EDQUOT; EBUSY where vouchers of others have room that may
+   * come back.
+   *
+   * @param writer of whose messages that with the highest number counts
+   * @param spareBytes more, as far as there is plenty
+   */
+  record Vouch(Writer writer, long reachBytes, long spareBytes, ActorRef<Result<Voucher>> replyTo)
+      implements Asked {}
+
+  /** The writer needs its voucher no further than that. */
+  record ReturnVoucher(Writer writer, long reachBytes, ActorRef<Result<Done>> replyTo)
+      implements Asked {}
+
+  /**
+   * To the first partition, from one that lacks room. Repeated, it lends no more.
+   *
+   * @param needed in all, with what its inodes take; 0 of what it does not lack
+   * @param returned see {@link Returned#total}
+   */
+  record Borrow(
+      Account account,
+      int partition,
+      Amount needed,
+      Amount returned,
+      ActorRef<Result<Lent>> replyTo)
+      implements Asked {}
+
+  /**
+   * From the first partition: all room that is not taken is to be returned.
+   *
+   * @param lent see {@link Lent#total}
+   */
+  record Collect(Account account, Amount lent, ActorRef<Result<Returned>> replyTo)
+      implements Asked {}
+
+  /** Adds to the audit log, where the volume has one, what changes nothing. */
+  record Audit(AuditEntry entry, ActorRef<Result<Done>> replyTo) implements Asked {}
 
   // ---- of any node that keeps the partition
 

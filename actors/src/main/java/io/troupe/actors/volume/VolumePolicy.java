@@ -2,7 +2,10 @@ package io.troupe.actors.volume;
 
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.serialization.Added;
+import java.util.Arrays;
 import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * What is decided when a volume is made; its durability may be changed later.
@@ -19,9 +22,22 @@ public record VolumePolicy(
     int rootUid,
     int rootGid,
     @Added Optional<MetadataDurability> durability,
-    @Added int replicas) {
+    @Added int replicas,
+    @Added Set<VolumeFeature> features) {
   public VolumePolicy {
     replicas = Math.max(1, replicas);
+    features = Set.copyOf(features);
+  }
+
+  /** Without features. */
+  public VolumePolicy(
+      StripingPolicy striping,
+      int rootMode,
+      int rootUid,
+      int rootGid,
+      Optional<MetadataDurability> durability,
+      int replicas) {
+    this(striping, rootMode, rootUid, rootGid, durability, replicas, Set.of());
   }
 
   /** One copy of everything. */
@@ -41,11 +57,20 @@ public record VolumePolicy(
 
   public VolumePolicy with(MetadataDurability newDurability) {
     return new VolumePolicy(
-        striping, rootMode, rootUid, rootGid, Optional.of(newDurability), replicas);
+        striping, rootMode, rootUid, rootGid, Optional.of(newDurability), replicas, features);
   }
 
   /** The same with so many copies of new files' objects. */
   public VolumePolicy withReplicas(int copies) {
-    return new VolumePolicy(striping, rootMode, rootUid, rootGid, durability, copies);
+    return new VolumePolicy(striping, rootMode, rootUid, rootGid, durability, copies, features);
+  }
+
+  /** The same with or without that. */
+  public VolumePolicy with(VolumeFeature feature, boolean isOn) {
+    Set<VolumeFeature> all =
+        Arrays.stream(VolumeFeature.values())
+            .filter(f -> f == feature ? isOn : features.contains(f))
+            .collect(Collectors.toSet());
+    return new VolumePolicy(striping, rootMode, rootUid, rootGid, durability, replicas, all);
   }
 }

@@ -9,6 +9,7 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.gateway.delegation.Forecast;
 import io.troupe.gateway.delegation.Foreseen;
 import io.troupe.gateway.delegation.Holder;
@@ -110,12 +111,18 @@ public final class Backlogs {
       PartitionId partition, Kind kind, Memo memo, Foresight foresight) {
     return deferring
         .filter(d -> d.pace().isBrisk(around.timer().nanos(), kind != Kind.REPORT))
-        .filter(d -> around.holder().areTaken() && around.mrc().syncsLater())
+        .filter(d -> around.holder().areTaken() && around.mrc().syncsLater() && !isSeenOneByOne())
         .flatMap(
             d -> lanes.computeIfAbsent(partition.number(), number -> lane(d.shelf(), partition)))
         .filter(lane -> lane.courier().isWelcome())
         .map(lane -> attempt(new Wish(partition, lane, kind, memo, foresight), TRIES))
         .orElseGet(Backlogs::none);
+  }
+
+  /** Whether the cluster has to allow, count or note each change before it is answered. */
+  private boolean isSeenOneByOne() {
+    return around.mrc().isWatched(around.volume())
+        || around.cluster().has(around.volume(), VolumeFeature.QUOTAS);
   }
 
   private static CompletionStage<Optional<Foreseen>> none() {

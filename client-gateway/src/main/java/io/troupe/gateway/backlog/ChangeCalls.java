@@ -248,18 +248,26 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
   private CompletionStage<Result<Attributes>> ofInode(
       long inode,
       Backlogs.Kind kind,
+      Memo memo,
       Backlogs.Foresight foresight,
       Function<ActorRef<Result<Attributes>>, VolumeCommand.Repeatable> command) {
     Supplier<CompletionStage<Result<Attributes>>> atMrc =
-        () -> mrc.about(inode).once(partition(inode), command);
+        () -> mrc.about(inode).once(partition(inode), memo, command);
     return change(
         inode, kind, Memo.NONE, foresight, Foreseen::attributes, same -> atMrc.get(), atMrc);
   }
 
   public CompletionStage<Result<Attributes>> setAttributes(long inode, AttributeChange change) {
+    return setAttributes(inode, change, Memo.NONE);
+  }
+
+  /** The same for the user of a memo. */
+  public CompletionStage<Result<Attributes>> setAttributes(
+      long inode, AttributeChange change, Memo memo) {
     return ofInode(
         inode,
         Backlogs.Kind.PLAIN,
+        memo.blank(),
         (f, places) -> f.setAttributes(inode, change),
         r -> new VolumeCommand.SetAttributes(inode, change, r));
   }
@@ -270,6 +278,7 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
     return ofInode(
         inode,
         Backlogs.Kind.REPORT,
+        Memo.NONE,
         (f, places) -> f.reportSize(inode, epoch, sizeBytes, mtime, clearPrivileges),
         r -> new VolumeCommand.ReportSize(inode, epoch, sizeBytes, mtime, clearPrivileges, r));
   }

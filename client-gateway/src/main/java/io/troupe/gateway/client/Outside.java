@@ -3,10 +3,6 @@ package io.troupe.gateway.client;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.errors.Errno;
-import io.troupe.actors.errors.FsException;
-import io.troupe.actors.security.KeyFile;
-import io.troupe.actors.security.Security;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.ports.GatewayLink;
 import io.troupe.gateway.ports.OutsidePort;
@@ -17,21 +13,12 @@ import io.troupe.sharding.downing.Door;
 import io.troupe.sharding.joining.ClusterIds;
 import io.troupe.sharding.joining.Waiting;
 import io.troupe.sharding.security.Artery;
-import io.troupe.sharding.security.LocalNodes;
-import io.troupe.sharding.security.Offices;
-import io.troupe.sharding.security.Probe;
-import io.troupe.sharding.security.Renewal;
-import java.io.IOException;
 import java.net.InetSocketAddress;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -50,19 +37,11 @@ import org.slf4j.LoggerFactory;
  * client's machine slept or the network was away, never listens to that ActorSystem again.
  * Thread-safe.
  */
-final class Outside implements AutoCloseable {
+final class Outside implements Remote {
   private static final Logger LOG = LoggerFactory.getLogger(Outside.class);
-  private static final Duration CONNECT_LIMIT = Duration.ofSeconds(10);
-
-  /** Before others are asked, too, than the node that has answered last. */
-  private static final Duration HEAD_START = Duration.ofSeconds(1);
-
-  private static final String WITHOUT_KEY =
-      "troupe client create makes one, --key or troupe.tls.key names it";
 
   private final Entrances entrances;
-  private final Config config;
-  private final Security security;
+  private final ClientKey key;
   private final GatewaySettings settings;
   private final OutsidePort port;
   private final Lifeline lifeline = new Lifeline(System.nanoTime());
@@ -70,14 +49,12 @@ final class Outside implements AutoCloseable {
   /** The newest comes last. Earlier ones still have timers and requests under way for a while. */
   private final List<ActorSystem<?>> systems = new ArrayList<>();
 
-  private Optional<Renewal> renewal = Optional.empty();
   private boolean renewing;
   private boolean closed;
 
-  private Outside(Entrances entrances, Config config, Security security, GatewaySettings settings) {
+  Outside(Entrances entrances, ClientKey key, GatewaySettings settings) {
     this.entrances = entrances;
-    this.config = config;
-    this.security = security;
+    this.key = key;
     this.settings = settings;
     ActorSystem<?> first = start(entrances.inTurn(DirectoryView.EMPTY));
     systems.add(first);
@@ -90,77 +67,13 @@ final class Outside implements AutoCloseable {
             settings.volumeTimeout());
   }
 
-  /**
-   * Finds a node.
-   *
-   * @param addresses of nodes, with commas between them
-   * @throws FsException EIO where none of them answers within 10 s, EACCES for a key that cannot be
-   *     used
-   */
-  static Outside connect(String addresses, Config config, GatewaySettings settings) {
-    Entrances entrances = new Entrances(addresses);
-    if (entrances.inTurn(DirectoryView.EMPTY).stream()
-        .allMatch(node -> ClusterNode.socket(node).isUnresolved())) {
-      throw new FsException(
-          Errno.EIO, "no node answers at " + entrances.told() + ": the name has no address");
-    }
-    Config keyed = LocalNodes.complete(config, entrances.inTurn(DirectoryView.EMPTY));
-    Outside outside = new Outside(entrances, keyed, security(keyed), settings);
-    boolean connected = false;
-    try {
-      // The node that serves the directory may die with the question; another one follows soon.
-      FirstAnswer.await(outside.port::refresh, HEAD_START, CONNECT_LIMIT);
-      outside.keepKeyFresh();
-      connected = true;
-      return outside;
-    } catch (ExecutionException | TimeoutException e) {
-      throw new FsException(Errno.EIO, outside.whyNot());
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new FsException(Errno.EINTR, "interrupted while connecting to " + addresses);
-    } finally {
-      if (!connected) {
-        outside.system().terminate();
-      }
-    }
-  }
-
-  private static Security security(Config config) {
-    try {
-      Security security = LocalNodes.security(config);
-      if (security.key().isPresent() && security.mode().takesPlain()) {
-        LOG.warn(
-            "security={} event=open-to-all hint=\"this client takes connections without a key\"",
-            security);
-      }
-      return security;
-    } catch (IOException e) {
-      throw new FsException(Errno.EACCES, String.valueOf(e.getMessage()));
-    }
-  }
-
-  /** That of a node on this machine is that node's to renew. */
-  private synchronized void keepKeyFresh() {
-    renewal =
-        KeyFile.of(config)
-            .filter(file -> security.key().isPresent())
-            .map(
-                file ->
-                    Renewal.start(
-                        security,
-                        file,
-                        bearer ->
-                            bearer.isClient()
-                                ? Offices.renew(port.view(), security)
-                                : Optional.empty()));
-  }
-
-  OutsidePort port() {
+  @Override
+  public OutsidePort port() {
     return port;
   }
 
-  /** The one that is of use now. */
-  synchronized ActorSystem<?> system() {
+  @Override
+  public synchronized ActorSystem<?> system() {
     return systems.getLast();
   }
 
@@ -183,10 +96,10 @@ final class Outside implements AutoCloseable {
                     host(towards),
                     "pekko.remote.artery.canonical.port",
                     0))
-            .withFallback(config);
+            .withFallback(key.config());
     ActorSystem<SpawnProtocol.Command> system =
         ActorSystem.create(
-            SpawnProtocol.create(), ClusterNode.SYSTEM, Artery.setup(outside, security));
+            SpawnProtocol.create(), ClusterNode.SYSTEM, Artery.setup(outside, key.security()));
     ActorRef<ThisActorSystemQuarantinedEvent> listener =
         system.systemActorOf(
             Behaviors.receiveMessage(
@@ -243,7 +156,8 @@ final class Outside implements AutoCloseable {
             });
   }
 
-  private String whyNot() {
+  @Override
+  public String whyNot() {
     String none = "no node answers at " + entrances.told();
     String address = entrances.last();
     InetSocketAddress socket = ClusterNode.socket(address);
@@ -256,9 +170,7 @@ final class Outside implements AutoCloseable {
       case OPENED -> {
         Optional<String> waitsFor = Waiting.ask(system(), address).toCompletableFuture().join();
         Optional<String> refused =
-            waitsFor.isPresent()
-                ? Optional.empty()
-                : Probe.whyRefused(address, security, WITHOUT_KEY);
+            waitsFor.isPresent() ? Optional.empty() : key.whyRefused(address);
         yield refused.orElseGet(() -> none + whySilent(waitsFor, host(List.of(address))));
       }
     };
@@ -287,12 +199,8 @@ final class Outside implements AutoCloseable {
 
   // ---- the next one
 
-  /**
-   * Called every second or so: learns what is new of the cluster, and finds out whether it listens.
-   *
-   * @param renewed told when another ActorSystem has taken over
-   */
-  void tick(Consumer<ActorSystem<?>> renewed) {
+  @Override
+  public void tick(Consumer<ActorSystem<?>> renewed) {
     port.refresh().whenComplete((DirectoryView view, Throwable failure) -> heard(failure == null));
     synchronized (this) {
       if (closed || renewing || !lifeline.needsAnother(System.nanoTime())) {
@@ -365,23 +273,13 @@ final class Outside implements AutoCloseable {
   @Override
   public void close() {
     List<ActorSystem<?>> all;
-    Optional<Renewal> key;
     synchronized (this) {
-      key = renewal;
       closed = true;
       port.close();
       all = List.copyOf(systems);
     }
     all.forEach(ActorSystem::terminate);
-    key.ifPresent(Renewal::close);
-    for (ActorSystem<?> system : all) {
-      try {
-        system.getWhenTerminated().toCompletableFuture().get(10, TimeUnit.SECONDS);
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      } catch (ExecutionException | TimeoutException e) {
-        LOG.warn("event=terminate-timeout");
-      }
-    }
+    key.close();
+    all.forEach(Remote::awaitEnd);
   }
 }

@@ -2,6 +2,7 @@ package io.troupe.gateway.client;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.access.Grant;
 import io.troupe.actors.directory.DirectoryCommand;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.KeepersStatus;
@@ -24,14 +25,19 @@ import io.troupe.actors.stream.StreamSettings;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.backlog.BacklogDirectory;
 import io.troupe.gateway.backlog.BacklogShelf;
 import io.troupe.gateway.content.KeptMemory;
+import io.troupe.gateway.fs.Features;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.gateway.io.BoundedIo;
+import io.troupe.gateway.io.HeldCapabilities;
+import io.troupe.gateway.io.ObjectIo;
 import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.io.ShowingIo;
 import io.troupe.gateway.io.StreamedIo;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.Timer;
@@ -78,7 +84,7 @@ public final class TroupeClient implements AutoCloseable {
   private record Former(VolumeFileSystem fs, ActorRef<SessionEvent> session) {}
 
   private final Supplier<ActorSystem<?>> system;
-  private final Optional<Outside> outside;
+  private final Optional<Remote> outside;
   private final ClusterPort cluster;
   private final Duration reportInterval;
   private final ObjectStreamClient streams;
@@ -87,6 +93,7 @@ public final class TroupeClient implements AutoCloseable {
   private final Retry retry;
   private final StripedIo io;
   private final KeptMemory unsynced;
+  private final HeldCapabilities capabilities;
 
   /** With a session each. */
   private final Map<VolumeFileSystem, ActorRef<SessionEvent>> open = new ConcurrentHashMap<>();
@@ -96,7 +103,7 @@ public final class TroupeClient implements AutoCloseable {
 
   private TroupeClient(
       Supplier<ActorSystem<?>> system,
-      Optional<Outside> outside,
+      Optional<Remote> outside,
       ClusterPort cluster,
       GatewaySettings settings) {
     Config config = system.get().settings().config();
@@ -113,8 +120,16 @@ public final class TroupeClient implements AutoCloseable {
     this.relaxedMrc = Mrc.relaxed(cluster, withMrcs, durability, settings.staleness());
     this.retry =
         new Retry(timer, settings.contentTimeout(), settings.diskTimeout(), settings.isHard());
+    ObjectIo streamed = new StreamedIo(cluster, streams);
+    this.capabilities = new HeldCapabilities(cluster, timer);
     this.io =
-        new StripedIo(new BoundedIo(new StreamedIo(cluster, streams), retry, whereabouts(cluster)));
+        new StripedIo(
+            new BoundedIo(
+                cluster.isLimited()
+                    ? new ShowingIo(streamed, cluster, capabilities, timer)
+                    : streamed,
+                retry,
+                whereabouts(cluster)));
     this.unsynced =
         new KeptMemory(
             Math.min(settings.unsyncedMemoryBytes(), Runtime.getRuntime().maxMemory() / 8),
@@ -207,7 +222,7 @@ public final class TroupeClient implements AutoCloseable {
     JvmOptions.check();
     Config complete = Defaults.complete(config);
     GatewaySettings settings = GatewaySettings.of(complete.getConfig("troupe.gateway"));
-    Outside outside = Outside.connect(address, complete, settings);
+    Remote outside = Remote.connect(address, complete, settings);
     boolean made = false;
     try {
       TroupeClient client =
@@ -265,8 +280,11 @@ public final class TroupeClient implements AutoCloseable {
     reporter = startReporter(by);
   }
 
-  private static ActorRef<SessionEvent> session(ActorSystem<?> in, Consumer<SessionEvent> client) {
-    return in.systemActorOf(Session.create(client), "session-" + UUID.randomUUID(), Props.empty());
+  private ActorRef<SessionEvent> session(ActorSystem<?> in, Consumer<SessionEvent> client) {
+    ActorRef<SessionEvent> session =
+        in.systemActorOf(Session.create(client), "session-" + UUID.randomUUID(), Props.empty());
+    outside.ifPresent(o -> o.began(session));
+    return session;
   }
 
   private static boolean isRemoved(DirectoryView view, VolumeId volume) {
@@ -338,6 +356,17 @@ public final class TroupeClient implements AutoCloseable {
                         : cluster.askDirectory(
                             r -> new DirectoryCommand.ChangeDurability(volume, durability, r)));
     return unwrap(changed);
+  }
+
+  /**
+   * Has a volume keep an audit log from some seconds on, or no more; what it has stays. Otherwise
+   * as {@link #changeDurability}.
+   */
+  public CompletionStage<Done> changeAudit(String volume, boolean isOn) {
+    return unwrap(
+        cluster
+            .refresh()
+            .thenCompose(view -> Features.change(cluster, volume, VolumeFeature.AUDIT, isOn)));
   }
 
   /** Removes a volume with everything in it; ENOENT where there is none. */
@@ -473,7 +502,17 @@ public final class TroupeClient implements AutoCloseable {
                     .orElseGet(
                         () ->
                             CompletableFuture.failedFuture(
-                                new FsException(Errno.ENOENT, "no volume " + name))));
+                                new FsException(Errno.ENOENT, noVolume(name)))));
+  }
+
+  private String noVolume(String name) {
+    return "no volume "
+        + name
+        + cluster
+            .grant()
+            .flatMap(Grant::place)
+            .map(p -> " for this key, which is for " + p.label())
+            .orElse("");
   }
 
   /** For {@link VolumeFileSystem#keepBacklogsIn}: files in a local directory. */
@@ -493,6 +532,7 @@ public final class TroupeClient implements AutoCloseable {
     VolumeFileSystem fs =
         new VolumeFileSystem(
             v.id(), cluster, asked.of(v.id()), io, retry, session, Clock.systemUTC(), unsynced);
+    fs.keepCapabilitiesIn(capabilities);
     if (consistency == Consistency.STRICT) {
       fs.offerDelegations();
     }
@@ -502,7 +542,8 @@ public final class TroupeClient implements AutoCloseable {
   }
 
   /** With a session goes what it has open at the MRC. */
-  private static void end(ActorRef<SessionEvent> session) {
+  private void end(ActorRef<SessionEvent> session) {
+    outside.ifPresent(o -> o.ended(session));
     Adapter.toClassic(session)
         .tell(PoisonPill.getInstance(), org.apache.pekko.actor.ActorRef.noSender());
   }
@@ -521,6 +562,6 @@ public final class TroupeClient implements AutoCloseable {
     formers.forEach(former -> end(former.session()));
     streams.close();
     unsynced.close();
-    outside.ifPresent(Outside::close);
+    outside.ifPresent(Remote::close);
   }
 }

@@ -1,5 +1,6 @@
 package io.troupe.gateway.client;
 
+import io.troupe.actors.access.Rights;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
@@ -9,7 +10,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
@@ -17,7 +18,9 @@ import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.fs.CheckedContent;
 import io.troupe.gateway.fs.OpenedFile;
 import io.troupe.gateway.fs.VolumeFileSystem;
+import io.troupe.gateway.fs.VolumeQuotas;
 import io.troupe.gateway.fs.VolumeStatistics;
+import io.troupe.gateway.succession.Memo;
 import io.troupe.gateway.watch.TreeWatch;
 import java.util.ArrayList;
 import java.util.List;
@@ -28,6 +31,7 @@ import java.util.concurrent.Flow;
 import java.util.concurrent.SubmissionPublisher;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * A volume by paths. Paths begin at the volume's root, with or without a slash; "." and ".." are
@@ -53,6 +57,10 @@ public final class TroupeVolume implements AutoCloseable {
 
   public String name() {
     return name;
+  }
+
+  public VolumeId id() {
+    return fs.volume();
   }
 
   /** The same volume, where what is made belongs to this user and group. */
@@ -116,7 +124,7 @@ public final class TroupeVolume implements AutoCloseable {
   }
 
   private CompletionStage<Long> walk(String path, List<String> parts) {
-    CompletionStage<Long> at = CompletableFuture.completedFuture(FileId.ROOT_INODE);
+    CompletionStage<Long> at = CompletableFuture.completedFuture(fs.root());
     for (String part : parts) {
       at =
           at.thenCompose(
@@ -155,12 +163,16 @@ public final class TroupeVolume implements AutoCloseable {
 
   private <T> CompletionStage<T> at(
       String path, Function<Long, CompletionStage<Result<T>>> operation) {
-    return inodeOf(path).thenCompose(inode -> named(path, operation.apply(inode)));
+    return inodeOf(path).thenCompose(inode -> named(path, asCaller(() -> operation.apply(inode))));
   }
 
   private <T> CompletionStage<T> in(
       String path, Function<Place, CompletionStage<Result<T>>> operation) {
-    return placeOf(path).thenCompose(place -> named(path, operation.apply(place)));
+    return placeOf(path).thenCompose(place -> named(path, asCaller(() -> operation.apply(place))));
+  }
+
+  private <T> T asCaller(Supplier<T> call) {
+    return Memo.NONE.by(caller.uid()).during(call);
   }
 
   public CompletionStage<Attributes> stat(String path) {
@@ -220,12 +232,14 @@ public final class TroupeVolume implements AutoCloseable {
                         t ->
                             named(
                                 from + " to " + to,
-                                fs.rename(
-                                    f.directory(),
-                                    f.name(),
-                                    t.directory(),
-                                    t.name(),
-                                    RenameMode.REPLACE))));
+                                asCaller(
+                                    () ->
+                                        fs.rename(
+                                            f.directory(),
+                                            f.name(),
+                                            t.directory(),
+                                            t.name(),
+                                            RenameMode.REPLACE)))));
   }
 
   /** Removes a name of a file, or an empty directory. */
@@ -237,7 +251,7 @@ public final class TroupeVolume implements AutoCloseable {
                 .thenCompose(
                     r ->
                         r instanceof Result.Failed<Done> f && f.errno() == Errno.EISDIR
-                            ? fs.removeDirectory(p.directory(), p.name())
+                            ? asCaller(() -> fs.removeDirectory(p.directory(), p.name()))
                             : CompletableFuture.completedFuture(r)));
   }
 
@@ -286,6 +300,16 @@ public final class TroupeVolume implements AutoCloseable {
     return named("statistics", fs.statistics());
   }
 
+  /** The same within the quotas of the directories around a path. */
+  public CompletionStage<VolumeStatistics> statistics(String path) {
+    return at(path, fs::statistics);
+  }
+
+  /** Sets and lists its quotas. */
+  public VolumeQuotas quotas() {
+    return fs.quotas();
+  }
+
   public CompletionStage<Attributes> truncate(String path, long sizeBytes) {
     return at(path, inode -> fs.truncate(inode, sizeBytes));
   }
@@ -324,7 +348,16 @@ public final class TroupeVolume implements AutoCloseable {
 
   /** Opens a file that is there. */
   public CompletionStage<TroupeFile> open(String path) {
-    return at(path, inode -> fs.open(inode, false)).thenApply(o -> file(path, o));
+    return at(
+            path,
+            inode ->
+                fs.mayOpen(inode, caller.uid(), Rights.READ)
+                    .thenCompose(
+                        may ->
+                            may instanceof Result.Failed<Done> f
+                                ? CompletableFuture.completedFuture(f.<OpenedFile>as())
+                                : fs.open(inode, false)))
+        .thenApply(o -> file(path, o));
   }
 
   private TroupeFile file(String path, OpenedFile o) {

@@ -29,7 +29,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** Reads and writes open files. */
-public record FileContent(Mrc mrc, StripedIo io, Retry retry, Clock clock, Rewrites rewrites) {
+public record FileContent(
+    Mrc mrc, StripedIo io, Retry retry, Clock clock, Rewrites rewrites, Vouching vouching) {
+  /** Of a volume without quotas. */
+  public FileContent(Mrc mrc, StripedIo io, Retry retry, Clock clock, Rewrites rewrites) {
+    this(mrc, io, retry, clock, rewrites, new Vouching(() -> false, mrc, retry.timer()));
+  }
+
   /** Who reads what is there, or appends, goes on without an MRC then. */
   private static final Duration LOOK_WITHIN = Duration.ofSeconds(1);
 
@@ -370,9 +376,14 @@ public record FileContent(Mrc mrc, StripedIo io, Retry retry, Clock clock, Rewri
       w.done().complete(behindTheLongest(open));
       return;
     }
+    long end = w.place().reach(offset, w.length());
+    if (!vouching.admits(open, t.epoch(), end)) {
+      withVoucher(w, t.epoch(), end);
+      return;
+    }
     Collection<OsdId> osds =
         w.length() == 0 ? List.of() : osdsOf(t.xlocs().first(), offset, w.length());
-    if (!open.content().writeBegins(osds, w.place().reach(offset, w.length()))) {
+    if (!open.content().writeBegins(osds, end)) {
       afterLearning(w);
       return;
     }
@@ -389,6 +400,27 @@ public record FileContent(Mrc mrc, StripedIo io, Retry retry, Clock clock, Rewri
         w.place() instanceof Within ? ObjectRequest.Kind.PUNCH : ObjectRequest.Kind.WRITE;
     io.transfer(kind, open.file(), t.xlocs(), t.epoch(), offset, w.source(), parts)
         .whenComplete((result, failure) -> ended(w, t, offset, parts, result, failure));
+  }
+
+  private void withVoucher(Write w, int epoch, long end) {
+    var unused =
+        vouching
+            .extend(w.open(), epoch, end)
+            .thenAccept(
+                given -> {
+                  if (given instanceof Result.Failed<Done> f) {
+                    w.done().complete(f.as());
+                  } else if (w.open().voucher().isForOther(epoch)) {
+                    afterLearning(w);
+                  } else {
+                    attempt(w);
+                  }
+                })
+            .exceptionally(
+                e -> {
+                  w.done().completeExceptionally(e);
+                  return null;
+                });
   }
 
   private void append(Write w, Behind place, KnownContent.Target t, long offset) {

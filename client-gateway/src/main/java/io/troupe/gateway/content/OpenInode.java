@@ -14,6 +14,7 @@ public final class OpenInode {
   private final KnownContent content;
   private final FlushCore flushes;
   private final Appender appender = new Appender();
+  private final HeldVoucher voucher;
   private final LastLook lastLook = new LastLook();
 
   /** Of where the content is, which attributes do not tell. */
@@ -31,6 +32,7 @@ public final class OpenInode {
       BooleanSupplier syncsLater,
       Rules rules) {
     this.file = file;
+    this.voucher = new HeldVoucher(file.inode());
     this.content = new KnownContent(d, rules);
     this.flushes = new FlushCore(file, content, leftovers, syncsLater, rules);
   }
@@ -45,6 +47,10 @@ public final class OpenInode {
 
   FlushCore flushes() {
     return flushes;
+  }
+
+  HeldVoucher voucher() {
+    return voucher;
   }
 
   Appender appender() {

@@ -119,7 +119,10 @@ public final class Forecast {
     Optional<Attributes> directory = directory(parent);
     Optional<Attributes> linked =
         wanted(inode).filter(a -> !a.isDirectory() && a.nlink() < AttributeRules.MAX_LINKS);
-    if (directory.isEmpty() || linked.isEmpty() || cache.target(parent, name) != 0) {
+    if (directory.isEmpty()
+        || linked.isEmpty()
+        || !directory.get().trees().equals(linked.get().trees())
+        || cache.target(parent, name) != 0) {
       return Optional.empty();
     }
     return Optional.of(
@@ -155,7 +158,10 @@ public final class Forecast {
     Optional<Attributes> found =
         target(parent, name).filter(a -> !a.isDirectory() || parent == newParent);
     likely = most -> cache.beside(parent, name, most);
-    if (from.isEmpty() || to.isEmpty() || found.isEmpty()) {
+    if (from.isEmpty()
+        || to.isEmpty()
+        || found.isEmpty()
+        || !from.get().trees().equals(to.get().trees())) {
       return Optional.empty();
     }
     Attributes moved = found.get();

@@ -11,6 +11,7 @@ import io.troupe.gateway.content.Flush;
 import io.troupe.gateway.content.KnownContent;
 import io.troupe.gateway.content.OpenInode;
 import io.troupe.gateway.opens.Handles;
+import io.troupe.gateway.succession.Memo;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
@@ -34,24 +35,24 @@ record AttributeCalls(
     return open == null ? ask.get() : content.attributes(open, ask);
   }
 
-  CompletionStage<Result<Attributes>> set(long inode, AttributeChange change) {
+  CompletionStage<Result<Attributes>> set(long inode, AttributeChange change, Memo memo) {
     OpenInode open = files.ofInode(inode);
     if (open == null || (change.mtime().isEmpty() && change.mode().isEmpty())) {
-      return overlaid(changes.setAttributes(inode, change));
+      return overlaid(changes.setAttributes(inode, change, memo));
     }
     // In turn with reports of the file: one that was begun before must not undo the time, or take a
     // privilege away that is set after the writes, behind our back.
-    return flush.inTurn(open, () -> ask(open.content(), inode, change));
+    return flush.inTurn(open, () -> ask(open.content(), inode, change, memo));
   }
 
   private CompletionStage<Result<Attributes>> ask(
-      KnownContent known, long inode, AttributeChange change) {
+      KnownContent known, long inode, AttributeChange change, Memo memo) {
     if (change.mode().isPresent()) {
       known.modeIsSet();
     }
     long writes = known.writesDone();
     return changes
-        .setAttributes(inode, change)
+        .setAttributes(inode, change, memo)
         .thenApply(
             result ->
                 result.map(
@@ -64,6 +65,6 @@ record AttributeCalls(
   }
 
   CompletionStage<Result<Attributes>> clearPrivileges(long inode) {
-    return set(inode, AttributeChange.NONE.withClearPrivileges());
+    return set(inode, AttributeChange.NONE.withClearPrivileges(), Memo.NONE);
   }
 }

@@ -243,6 +243,7 @@ record ContentCalls(
     memory.trim();
     for (OpenInode open : files.all()) {
       open.makeRoom(now, memory);
+      content.vouching().giveBack(open, false);
       if (open.isFlushing()) {
         flush.reportBeside(open);
         continue;

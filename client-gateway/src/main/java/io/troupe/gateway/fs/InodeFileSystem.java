@@ -1,11 +1,13 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.actors.access.Rights;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
@@ -42,6 +44,21 @@ public interface InodeFileSystem {
   /** Empty where no other process can go on for this one. */
   default Optional<Succession> succession() {
     return Optional.empty();
+  }
+
+  /** Where paths begin: a key may be for one directory of a volume. */
+  default long root() {
+    return FileId.ROOT_INODE;
+  }
+
+  /**
+   * To be asked before a file or directory is opened for a user: the cluster may refuse that, or
+   * want to know.
+   *
+   * @param rights of {@link Rights}
+   */
+  default CompletionStage<Result<Done>> mayOpen(long inode, int uid, int rights) {
+    return CompletableFuture.completedFuture(Result.ok(Done.DONE));
   }
 
   CompletionStage<Result<Attributes>> lookup(long parent, Name name);
@@ -198,6 +215,11 @@ public interface InodeFileSystem {
   CompletionStage<Result<Long>> allocatedBytes(Attributes file);
 
   CompletionStage<Result<VolumeStatistics>> statistics();
+
+  /** The same where that inode lies, within the quotas around it. */
+  default CompletionStage<Result<VolumeStatistics>> statistics(long inode) {
+    return statistics();
+  }
 
   /** What {@code troupe info} prints of an inode: size, striping, replicas, objects on each OSD. */
   CompletionStage<Result<String>> describe(long inode);

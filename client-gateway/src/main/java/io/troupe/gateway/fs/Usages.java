@@ -2,10 +2,14 @@ package io.troupe.gateway.fs;
 
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.VolumeUsage;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Quota;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
@@ -15,6 +19,8 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
 /**
  * How much is in a volume, partition by partition. Nobody waits for one without a master to learn
@@ -38,8 +44,51 @@ final class Usages {
     this.timer = timer;
   }
 
+  /**
+   * The same as far as the quotas of the volume, and of the directories around an inode, leave
+   * room.
+   */
+  CompletionStage<Result<VolumeStatistics>> statistics(
+      Supplier<CompletionStage<Result<Attributes>>> inode) {
+    if (!cluster.has(volume, VolumeFeature.QUOTAS)) {
+      return statistics();
+    }
+    CompletableFuture<List<Quota>> quotas =
+        inode
+            .get()
+            .thenApply(
+                found ->
+                    Account.around(
+                        found instanceof Result.Ok<Attributes>(Attributes a)
+                            ? a.trees()
+                            : List.of()))
+            .thenCompose(
+                accounts ->
+                    partitions.<List<Quota>>ask(
+                        partition ->
+                            mrc.read(partition, r -> new VolumeCommand.GetQuotas(accounts, r))))
+            .thenApply(
+                parts ->
+                    parts instanceof Result.Ok<List<List<Quota>>>(List<List<Quota>> all)
+                        ? sums(all)
+                        : List.<Quota>of())
+            .toCompletableFuture();
+    timer.after(LIMIT, () -> quotas.complete(List.of()));
+    return statistics()
+        .thenCombine(
+            quotas,
+            (whole, all) ->
+                whole.map(s -> all.stream().reduce(s, VolumeStatistics::within, (a, b) -> b)));
+  }
+
+  private static List<Quota> sums(List<List<Quota>> parts) {
+    return IntStream.range(0, parts.getFirst().size())
+        .mapToObj(i -> parts.stream().map(part -> part.get(i)).reduce(Quota::and).orElseThrow())
+        .toList();
+  }
+
   /** Of the whole volume, and how much room there is for more. */
-  CompletionStage<Result<VolumeStatistics>> statistics() {
+  private CompletionStage<Result<VolumeStatistics>> statistics() {
     CompletionStage<Result<List<VolumeUsage>>> s = partitions.ask(this::of);
     return s.thenApply(
         result ->

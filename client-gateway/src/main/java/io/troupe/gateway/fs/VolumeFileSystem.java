@@ -1,5 +1,7 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.actors.access.Grant;
+import io.troupe.actors.audit.AuditPage;
 import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.directory.DirectoryCommand;
 import io.troupe.actors.directory.Protocol;
@@ -20,6 +22,7 @@ import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.backlog.BacklogShelf;
 import io.troupe.gateway.backlog.Backlogs;
@@ -32,9 +35,11 @@ import io.troupe.gateway.content.KeptMemory;
 import io.troupe.gateway.content.OpenInode;
 import io.troupe.gateway.content.Rewrites;
 import io.troupe.gateway.content.Rules;
+import io.troupe.gateway.content.Vouching;
 import io.troupe.gateway.delegation.Delegations;
 import io.troupe.gateway.delegation.Holder;
 import io.troupe.gateway.delegation.Rule;
+import io.troupe.gateway.io.HeldCapabilities;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.locks.ClientLocks;
@@ -92,8 +97,10 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private final Backlogs backlogs;
   private final HeldReads reads;
   private final ChangeCalls changes;
+  private final Vouching vouching;
   private volatile Optional<BacklogShelf> shelf = Optional.empty();
   private volatile boolean takesDelegations;
+  private volatile Uses uses;
 
   /**
    * Makes one.
@@ -178,7 +185,10 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     this.flush = new Flush(cluster, mrc, retry, io::isThere, rules, rewrites, changes.backlogs());
     this.space = new FileSpace(cluster, mrc);
     this.checker = new Checker(cluster, mrc, volume, retry, io::isThere);
-    FileContent content = new FileContent(mrc, io, retry, this.clock, rewrites);
+    this.vouching =
+        new Vouching(() -> cluster.has(volume, VolumeFeature.QUOTAS), mrc, retry.timer());
+    this.uses = new Uses(volume, cluster, mrc, new HeldCapabilities(cluster, retry.timer()));
+    FileContent content = new FileContent(mrc, io, retry, this.clock, rewrites, vouching);
     this.opener =
         new Opener(
             volume,
@@ -258,6 +268,35 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             locks,
             backlogs,
             shelf));
+  }
+
+  /**
+   * What it is given when files are opened goes there, where its client's reads and writes find it.
+   */
+  public void keepCapabilitiesIn(HeldCapabilities capabilities) {
+    uses = new Uses(volume, cluster, mrc, capabilities);
+  }
+
+  @Override
+  public long root() {
+    return cluster.grant().map(Grant::root).orElse(FileId.ROOT_INODE);
+  }
+
+  @Override
+  public CompletionStage<Result<Done>> mayOpen(long inode, int uid, int rights) {
+    return uses.open(inode, uid, rights);
+  }
+
+  /** Its trees and quotas. */
+  public VolumeQuotas quotas() {
+    return new VolumeQuotas(volume, cluster, mrc, this);
+  }
+
+  /** Some entries of a partition's audit log, from a number on. */
+  public CompletionStage<Result<AuditPage>> audit(int partition, long from) {
+    return cluster.view().protocol() < Protocol.GRANTS
+        ? Features.tooOld()
+        : mrc.ask(new PartitionId(volume, partition), r -> new VolumeCommand.ReadAudit(from, r));
   }
 
   /** Who wants to know what is changed in the volume. */
@@ -416,7 +455,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Attributes>> setAttributes(long inode, AttributeChange change) {
-    return attributes.set(inode, change);
+    return attributes.set(inode, change, Memo.ofCall());
   }
 
   // ---- on how many OSDs content is kept
@@ -498,6 +537,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
         ? released
         : released.thenApply(
             r -> {
+              vouching.giveBack(open, true);
               closed(open.file().inode());
               return r;
             });
@@ -629,7 +669,12 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<VolumeStatistics>> statistics() {
-    return usages.statistics();
+    return statistics(root());
+  }
+
+  @Override
+  public CompletionStage<Result<VolumeStatistics>> statistics(long inode) {
+    return usages.statistics(() -> attributes.get(inode));
   }
 
   @Override

@@ -53,7 +53,8 @@ public final class StreamedIo implements ObjectIo {
     ReferredReads.Master master =
         (r, left) -> ofSet(osd, node.get(), endpoint.get(), r, memory, left);
     ObjectRequest ofSet = request.of(osd.set());
-    return ReferredReads.isFor(request)
+    // A segment has the blocks of many files.
+    return ReferredReads.isFor(request) && !cluster.isLimited()
         ? new ReferredReads(cluster::view, streams)
             .read(osd.set(), endpoint.get(), ofSet, memory, patience, master)
         : master.ask(ofSet, patience);

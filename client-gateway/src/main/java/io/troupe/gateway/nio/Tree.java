@@ -1,5 +1,6 @@
 package io.troupe.gateway.nio;
 
+import io.troupe.actors.access.Rights;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -160,6 +161,12 @@ final class Tree {
       if (a.type() == FileType.SYMLINK) {
         throw Failures.loop(path);
       }
+      Failures.value(
+          fs.mayOpen(
+              a.inode(),
+              access.caller().uid(),
+              (mode.read() ? Rights.READ : 0) | (mode.write() ? Rights.WRITE : 0)),
+          path);
       return fs.open(a.inode(), mode.truncate());
     }
     if (!mode.create() && !mode.createNew()) {

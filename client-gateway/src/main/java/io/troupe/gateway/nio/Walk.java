@@ -5,7 +5,6 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.id.FileId;
 import io.troupe.gateway.fs.InodeFileSystem;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -64,7 +63,7 @@ final class Walk {
   }
 
   private Found find(boolean follow) throws IOException {
-    long directory = FileId.ROOT_INODE;
+    long directory = fs.root();
     while (!left.isEmpty()) {
       Name name = left.pop();
       Result<Attributes> answer = Failures.await(fs.lookup(directory, name));
@@ -112,6 +111,6 @@ final class Walk {
       return directory;
     }
     way.clear();
-    return FileId.ROOT_INODE;
+    return fs.root();
   }
 }

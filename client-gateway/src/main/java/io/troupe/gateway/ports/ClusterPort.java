@@ -1,5 +1,6 @@
 package io.troupe.gateway.ports;
 
+import io.troupe.actors.access.Grant;
 import io.troupe.actors.directory.DirectoryCommand;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.PartitionRecord;
@@ -11,11 +12,14 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumeFeature;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -75,6 +79,26 @@ public interface ClusterPort {
    * @param refused it has answered that it does not serve it
    */
   default void asked(OsdId osd, NodeId node, boolean refused) {}
+
+  /** What the key of this client allows, where it is a guest. */
+  default Optional<Grant> grant() {
+    return Optional.empty();
+  }
+
+  /** Whether MRCs and OSDs look at each file that this client uses. */
+  default boolean isLimited() {
+    return grant().filter(Grant::isLimited).isPresent();
+  }
+
+  /** Of a guest: see {@link io.troupe.gateway.relay.RelayCommand.Use}. */
+  default CompletionStage<Result<byte[]>> askGate(FileId file, OptionalInt uid, int rights) {
+    return unreachable(Errno.EOPNOTSUPP, "this client is no guest");
+  }
+
+  /** Whether the directory says that the volume has that. */
+  default boolean has(VolumeId volume, VolumeFeature feature) {
+    return view().volume(volume).filter(v -> v.policy().features().contains(feature)).isPresent();
+  }
 
   /** The newest view of the DIR that this process has. */
   DirectoryView view();

@@ -3,23 +3,17 @@ package io.troupe.gateway.ports;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
-import io.troupe.actors.errors.Errno;
-import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.Security;
-import io.troupe.actors.serialization.KryoSerializer;
-import io.troupe.gateway.relay.DirectAnswer;
 import io.troupe.gateway.relay.DirectRequests;
 import io.troupe.gateway.relay.RelayCommand;
 import io.troupe.sharding.link.RequestLink;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
@@ -29,7 +23,6 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.Logger;
@@ -45,10 +38,6 @@ final class DirectLinks implements AutoCloseable {
 
   /** Before a node is tried again that could not be reached. */
   private static final long PAUSE = TimeUnit.SECONDS.toNanos(5);
-
-  /** What a node answers that does not serve it, or not yet, or does not reach who does. */
-  private static final Set<Errno> NOT_SERVED =
-      EnumSet.of(Errno.EAGAIN, Errno.EREMCHG, Errno.ETIMEDOUT);
 
   private static final long KEEP_IDLE = TimeUnit.MINUTES.toNanos(1);
 
@@ -104,54 +93,26 @@ final class DirectLinks implements AutoCloseable {
     return link.map(l -> ask(system, l, what, command, limit));
   }
 
-  @SuppressWarnings("unchecked") // a command is answered as its replyTo wants it
   private <R> CompletableFuture<R> ask(
       ActorSystem<?> system,
       RequestLink link,
       Object what,
       Function<ActorRef<R>, RelayCommand> command,
       Duration limit) {
-    KryoSerializer serializer = KryoSerializer.of(system);
-    ActorRef<R> asker = system.ignoreRef(); // stands for us: nothing is sent to it
-    long begun = System.nanoTime();
-    CompletableFuture<byte[]> answer =
-        link.ask(serializer.toBinary(command.apply(asker), asker), limit);
-    Cancellable timer =
-        system
-            .scheduler()
-            .scheduleOnce(
-                limit,
-                () -> {
-                  if (answer.completeExceptionally(new TimeoutException("no answer"))
-                      && link.heardAt() - begun < 0) {
-                    link.close(); // packets may be lost on this way only
-                  }
-                },
-                system.executionContext());
-    // Of its own: who asks looks for the failure itself, and a dependent stage would wrap it.
-    CompletableFuture<R> read = new CompletableFuture<>();
+    CompletableFuture<R> asked = new CompletableFuture<>();
     var unused =
-        answer.whenComplete(
-            (bytes, failure) -> {
-              timer.cancel();
-              if (failure != null) {
-                failed(what);
-                read.completeExceptionally(failure);
-                return;
-              }
-              try {
-                DirectAnswer found = (DirectAnswer) serializer.fromBinary(bytes);
-                found.by().ifPresent(node -> serving.put(what, node));
-                if (found.answer() instanceof Result.Failed<?> f
-                    && NOT_SERVED.contains(f.errno())) {
-                  failed(what);
-                }
-                read.complete((R) found.answer());
-              } catch (RuntimeException e) { // of a newer node, perhaps
-                read.completeExceptionally(e);
-              }
-            });
-    return read;
+        DirectCall.ask(system, link, command, limit)
+            .whenComplete(
+                (found, failure) -> {
+                  if (failure == null) {
+                    found.by().ifPresent(node -> serving.put(what, node));
+                  }
+                  if (failure != null || DirectCall.isInVain(found)) {
+                    failed(what);
+                  }
+                  DirectCall.complete(asked, found, failure);
+                });
+    return asked;
   }
 
   private Optional<RequestLink> to(NodeId node, ActorSystem<?> system) {

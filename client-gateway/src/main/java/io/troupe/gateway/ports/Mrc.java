@@ -11,13 +11,19 @@ import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
+import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.gateway.delegation.Holder;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.succession.Memo;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -40,6 +46,9 @@ import org.slf4j.LoggerFactory;
  */
 public final class Mrc {
   private static final Logger LOG = LoggerFactory.getLogger(Mrc.class);
+
+  /** No key has such a name. */
+  private static final String MACHINE = machine();
 
   private static final Duration COMMIT = Duration.ofSeconds(1);
 
@@ -409,7 +418,8 @@ public final class Mrc {
                       (retry.isHard() ? retry.timer().nanos() : begun) + beginsWithin().toNanos()),
                   Optional.of(durability.get()));
           held.ifPresent(h -> h.asks(next));
-          return ask.apply(next);
+          return ask.apply(
+              isWatched(partition.volume()) ? next.by(requester(memo.uid()), List.of()) : next);
         };
     return retry
         .whileUnanswered(
@@ -436,6 +446,29 @@ public final class Mrc {
                 memo.afterwards(() -> changes.giveBack(id));
               }
             });
+  }
+
+  /** For what is asked of an MRC by another way. */
+  public <T> CompletionStage<Result<T>> whileUnanswered(Supplier<CompletionStage<Result<T>>> ask) {
+    return retry.whileUnanswered(ask);
+  }
+
+  /** Whether it matters to the cluster who asks. */
+  public boolean isWatched(VolumeId volume) {
+    return cluster.isLimited() || cluster.has(volume, VolumeFeature.AUDIT);
+  }
+
+  /** A gate puts the name of the key in the place of this machine's. */
+  public static Requester requester(OptionalInt uid) {
+    return new Requester(MACHINE, uid);
+  }
+
+  private static String machine() {
+    try {
+      return "@" + Files.readString(Path.of("/proc/sys/kernel/hostname")).strip();
+    } catch (IOException e) {
+      return "@";
+    }
   }
 
   /**

@@ -1,6 +1,6 @@
 package io.troupe.gateway.ports;
 
-import io.troupe.actors.ask.Asks;
+import io.troupe.actors.access.Grant;
 import io.troupe.actors.directory.DirectoryCommand;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.DirectoryView;
@@ -15,44 +15,36 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.relay.GatewayActor;
 import io.troupe.gateway.relay.RelayCommand;
-import io.troupe.sharding.ClusterNode;
 import io.troupe.sharding.NewestView;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import java.util.stream.Stream;
-import org.apache.pekko.actor.Cancellable;
-import org.apache.pekko.actor.Identify;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /**
- * From outside of the cluster: by connections of its own to the nodes that serve, and through a
- * gateway actor where there are none. The view is as new as the last {@link #refresh}, which also
- * finds the gateway again after it was away.
+ * From outside of the cluster, through a {@link Conduit}. The view is as new as the last {@link
+ * #refresh}, which also finds the gateway again after it was away.
  */
 public final class OutsidePort implements ClusterPort {
-  /** How the gateway is reached. */
-  private record Way(ActorSystem<?> system, GatewayLink gateway) {}
-
   private volatile boolean closed;
-  private volatile Way way;
+  private final Conduit conduit;
+  private final Optional<Grant> grant;
   private final Duration attempt;
   private final Duration timeout;
   private final Duration slowTimeout;
-  private final NewestView view = new NewestView();
+  private final NewestView view;
   private final Map<OsdId, Integer> guesses = new ConcurrentHashMap<>();
 
   private final Refusals refusals = new Refusals(System::nanoTime);
-  private final DirectLinks links = new DirectLinks(view::get);
 
   public OutsidePort(
       ActorSystem<?> system,
@@ -60,7 +52,40 @@ public final class OutsidePort implements ClusterPort {
       Duration attempt,
       Duration timeout,
       Duration slowTimeout) {
-    this.way = new Way(system, gateway);
+    this(
+        view -> new GatewayConduit(system, gateway, view::get, timeout),
+        new NewestView(),
+        Optional.empty(),
+        attempt,
+        timeout,
+        slowTimeout);
+  }
+
+  /**
+   * That of a guest.
+   *
+   * @param view which the links go by
+   */
+  public OutsidePort(
+      GuestLinks links,
+      NewestView view,
+      Grant grant,
+      Duration attempt,
+      Duration timeout,
+      Duration slowTimeout) {
+    this(same -> links, view, Optional.of(grant), attempt, timeout, slowTimeout);
+  }
+
+  private OutsidePort(
+      Function<NewestView, Conduit> conduit,
+      NewestView view,
+      Optional<Grant> grant,
+      Duration attempt,
+      Duration timeout,
+      Duration slowTimeout) {
+    this.conduit = conduit.apply(view);
+    this.view = view;
+    this.grant = grant;
     this.attempt = attempt;
     this.timeout = timeout;
     this.slowTimeout = slowTimeout;
@@ -73,21 +98,15 @@ public final class OutsidePort implements ClusterPort {
    * @return whether it was found
    */
   public CompletionStage<Boolean> moveTo(ActorSystem<?> system, GatewayLink gateway) {
-    return gateway
-        .suspect()
-        .thenApply(
-            found -> {
-              if (found) {
-                way = new Way(system, gateway);
-              }
-              return found;
-            });
+    return conduit instanceof GatewayConduit through
+        ? through.moveTo(system, gateway)
+        : CompletableFuture.completedFuture(false);
   }
 
   /** Whoever asks from now on is told that the client is closed. */
   public void close() {
     closed = true;
-    links.close();
+    conduit.close();
   }
 
   /**
@@ -104,54 +123,7 @@ public final class OutsidePort implements ClusterPort {
     if (closed) {
       return CompletableFuture.failedFuture(new FsException(Errno.EBADF, "the client is closed"));
     }
-    Way w = way;
-    Optional<ActorRef<RelayCommand>> found = w.gateway.now();
-    Optional<CompletableFuture<R>> direct =
-        what.filter(served -> found.isEmpty() || !links.isDoubtful(served))
-            .flatMap(served -> links.ask(w.system, served, behind, command, limit));
-    if (direct.isEmpty() && found.isEmpty()) {
-      return CompletableFuture.failedFuture(new FsException(Errno.EIO, w.gateway.whyAway()));
-    }
-    CompletionStage<R> answer =
-        direct.isPresent() ? direct.get() : Asks.ask(found.get(), command, limit, w.system);
-    // Not the gateway's fault if it was waited for somebody behind it.
-    Runnable findOut =
-        () -> {
-          w.gateway.suspect();
-          behind.forEach(node -> greet(w.system, node));
-        };
-    // What may take long is not to hide for as long that nobody listens.
-    Cancellable early =
-        limit.compareTo(timeout) > 0
-            ? w.system.scheduler().scheduleOnce(timeout, findOut, w.system.executionContext())
-            : Cancellable.alreadyCancelled();
-    return answer.whenComplete(
-        (a, failure) -> {
-          early.cancel();
-          if (failure instanceof TimeoutException) {
-            findOut.run();
-          }
-        });
-  }
-
-  /**
-   * Sends a node something of no importance. One that has given this client up answers the
-   * gateway's requests without its answers ever being sent; it says so when it hears from the
-   * client itself.
-   */
-  private void greet(ActorSystem<?> system, NodeId node) {
-    view.get()
-        .service(node)
-        .map(s -> ClusterNode.address(s.record().address()))
-        .ifPresent(
-            address ->
-                ClusterNode.systemActor(system, address, GatewayActor.NAME)
-                    .tell(greeting(node), org.apache.pekko.actor.ActorRef.noSender()));
-  }
-
-  /** Pekko sends texts as they are, and of our own records only whole messages. */
-  static Identify greeting(NodeId node) {
-    return new Identify(node.toString());
+    return conduit.ask(what, command, limit, behind);
   }
 
   private List<NodeId> keepers(PartitionId partition) {
@@ -314,19 +286,31 @@ public final class OutsidePort implements ClusterPort {
     return view.get();
   }
 
-  /** Looks for the gateway first if it is away. */
+  @Override
+  public Optional<Grant> grant() {
+    return grant;
+  }
+
+  @Override
+  public CompletionStage<Result<byte[]>> askGate(FileId file, OptionalInt uid, int rights) {
+    Optional<CompletionStage<Result<byte[]>>> refusal = refusal(file.partition());
+    return refusal.isPresent()
+        ? refusal.get()
+        : answered(
+            Optional.of(file.partition()),
+            r -> new RelayCommand.Use(file, uid, rights, r),
+            attempt,
+            Errno.EAGAIN,
+            "volume " + file.partition(),
+            keepers(file.partition()));
+  }
+
   @Override
   public CompletionStage<DirectoryView> refresh() {
-    GatewayLink gateway = way.gateway;
-    return gateway.now().isPresent()
-        ? askView()
-        : gateway.suspect().thenCompose(found -> askView());
+    return conduit.prepare().thenCompose(ready -> askView());
   }
 
   private CompletionStage<DirectoryView> askView() {
-    // A node that listens to this client no more still answers by the client's own connections.
-    ActorSystem<?> system = way.system;
-    links.used().forEach(node -> greet(system, node));
     CompletionStage<DirectoryNews> answer =
         ask(
             Optional.empty(),

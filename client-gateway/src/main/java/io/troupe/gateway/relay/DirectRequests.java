@@ -2,9 +2,13 @@ package io.troupe.gateway.relay;
 
 import com.typesafe.config.Config;
 import io.troupe.actors.ask.Asks;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Security;
 import io.troupe.actors.serialization.KryoSerializer;
+import io.troupe.actors.serialization.Others;
 import io.troupe.actors.serialization.SerializationException;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.link.RequestServer;
@@ -29,12 +33,43 @@ public final class DirectRequests implements RequestServer.Handler {
 
   private static final String ARTERY = "pekko.remote.artery.";
 
+  /** For which a guest's request is remembered. */
+  private static final Duration LONGEST_WAIT = Duration.ofMinutes(10);
+
+  /** Who stands between guests and the cluster. */
+  public interface Guests {
+    /**
+     * For one connection.
+     *
+     * @param tell sends what the guest has not asked for
+     */
+    Visit of(Bearer guest, Consumer<SessionNews> tell);
+  }
+
+  /** One connection of a guest. */
+  public interface Visit extends Others {
+    /** Has it carried out, or refuses it; the answer goes to the asker. */
+    void take(RelayCommand command, ActorRef<Object> asker);
+
+    /** What the guest gets to see of an answer. */
+    Object shown(RelayCommand command, Object answer);
+
+    /** Something has come that is no request. */
+    void unreadable();
+  }
+
   private final ActorSystem<?> system;
   private final Entities entities;
   private final ActorRef<RelayCommand> gateway;
   private final KryoSerializer serializer;
+  private final Optional<Guests> guests;
 
-  private DirectRequests(ActorSystem<?> system, Entities entities, ActorRef<RelayCommand> gateway) {
+  private DirectRequests(
+      ActorSystem<?> system,
+      Entities entities,
+      ActorRef<RelayCommand> gateway,
+      Optional<Guests> guests) {
+    this.guests = guests;
     this.system = system;
     this.entities = entities;
     this.gateway = gateway;
@@ -44,6 +79,16 @@ public final class DirectRequests implements RequestServer.Handler {
   /** Takes clients, where {@link Artery#allowsLinks}; else all go by the cluster's connections. */
   public static Optional<RequestServer> serve(
       ActorSystem<?> system, NodeId self, Entities entities, ActorRef<RelayCommand> gateway) {
+    return serve(system, self, entities, gateway, Optional.empty());
+  }
+
+  /** The same, and guests. */
+  public static Optional<RequestServer> serve(
+      ActorSystem<?> system,
+      NodeId self,
+      Entities entities,
+      ActorRef<RelayCommand> gateway,
+      Optional<Guests> guests) {
     Config config = system.settings().config();
     if (!Artery.allowsLinks(system)) {
       return Optional.empty();
@@ -55,7 +100,7 @@ public final class DirectRequests implements RequestServer.Handler {
               Security.of(system),
               self,
               maxBytes(config),
-              new DirectRequests(system, entities, gateway)));
+              new DirectRequests(system, entities, gateway, guests)));
     } catch (IOException e) {
       LOG.warn("event=no-direct-requests reason=\"{}\"", e.getMessage());
       return Optional.empty();
@@ -89,6 +134,44 @@ public final class DirectRequests implements RequestServer.Handler {
     var unused = answered.thenAccept(a -> answer(a, asked.getPlain(), answer));
   }
 
+  @Override
+  public Optional<RequestServer.Handler> ofGuest(Bearer guest, Consumer<byte[]> tell) {
+    return guests
+        .map(all -> all.of(guest, news -> tell.accept(serializer.toBinary(news))))
+        .map(visit -> (request, limit, answer) -> handle(visit, request, limit, answer));
+  }
+
+  private void handle(Visit visit, byte[] request, Duration limit, Consumer<byte[]> answer) {
+    CompletableFuture<ActorRef<Object>> asker = new CompletableFuture<>();
+    CompletableFuture<Object> answered =
+        Asks.ask(
+            system.ignoreRef(),
+            asker::complete,
+            Duration.ofMillis(Math.clamp(limit.toMillis(), 1, LONGEST_WAIT.toMillis())),
+            system);
+    Optional<RelayCommand> asked = read(visit, request, asker.join());
+    var unused =
+        answered.thenAccept(
+            a -> answer(asked.map(command -> visit.shown(command, a)).orElse(a), asked, answer));
+    if (asked.isPresent()) {
+      visit.take(asked.get(), asker.join());
+    } else {
+      visit.unreadable();
+      asker.join().tell(Result.failed(Errno.EACCES, "that is no request of a client"));
+    }
+  }
+
+  private Optional<RelayCommand> read(Visit visit, byte[] request, ActorRef<Object> asker) {
+    try {
+      return serializer.fromBinary(request, asker, visit) instanceof RelayCommand command
+          ? Optional.of(command)
+          : Optional.empty();
+    } catch (SerializationException e) {
+      LOG.debug("event=request-unreadable reason=\"{}\"", e.getMessage());
+      return Optional.empty();
+    }
+  }
+
   private void answer(Object what, Optional<RelayCommand> asked, Consumer<byte[]> to) {
     try {
       to.accept(serializer.toBinary(new DirectAnswer(what, asked.flatMap(this::serves))));
@@ -103,7 +186,8 @@ public final class DirectRequests implements RequestServer.Handler {
       case RelayCommand.ToMember c -> Optional.of(c.node());
       case RelayCommand.ToFile c -> entities.masterOf(c.file().partition());
       case RelayCommand.ToReplica c -> entities.nodeOf(c.osd());
-      case RelayCommand.ToDirectory c -> Optional.empty();
+      case RelayCommand.Use c -> entities.masterOf(c.file().partition());
+      case RelayCommand.ToDirectory _, RelayCommand.Stay _ -> Optional.empty();
     };
   }
 }

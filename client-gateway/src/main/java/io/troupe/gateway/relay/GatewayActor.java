@@ -23,6 +23,7 @@ public final class GatewayActor {
             case RelayCommand.ToFile c -> entities.tell(c.file(), c.command());
             case RelayCommand.ToReplica c -> entities.tell(c.osd(), c.file(), c.command());
             case RelayCommand.ToDirectory c -> entities.tell(c.command());
+            case RelayCommand.ToGate c -> {} // no guest comes this way
           }
           return Behaviors.same();
         });

@@ -1,6 +1,8 @@
 package io.troupe.gateway.relay;
 
+import io.troupe.actors.access.Rights;
 import io.troupe.actors.directory.DirectoryCommand;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
@@ -9,6 +11,9 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.serialization.KryoSerializable;
 import io.troupe.actors.volume.VolumeCommand;
+import java.util.List;
+import java.util.OptionalInt;
+import org.apache.pekko.actor.typed.ActorRef;
 
 /**
  * What the gateway actor passes on; answers go straight to the {@code replyTo} of what is inside.
@@ -29,4 +34,28 @@ public sealed interface RelayCommand extends KryoSerializable {
 
   /** To the DIR. */
   record ToDirectory(DirectoryCommand command) implements RelayCommand {}
+
+  /** What a guest asks the gate itself. */
+  sealed interface ToGate extends RelayCommand {}
+
+  /**
+   * Asks whether a file or directory may be opened so, and for the capability where it has content.
+   *
+   * @param uid as the guest numbers its users; empty for any of them
+   * @param rights of {@link Rights}
+   */
+  record Use(FileId file, OptionalInt uid, int rights, ActorRef<Result<byte[]>> replyTo)
+      implements ToGate {}
+
+  /**
+   * Each second: which sessions the guest has, by their names, and which it has ended. Answered
+   * with those of the former that this node has given up.
+   */
+  record Stay(List<String> sessions, List<String> ended, ActorRef<Result<List<String>>> replyTo)
+      implements ToGate {
+    public Stay {
+      sessions = List.copyOf(sessions);
+      ended = List.copyOf(ended);
+    }
+  }
 }

@@ -13,6 +13,9 @@ public final class RelayRegistrations implements KryoRegistrations {
         RelayCommand.ToReplica.class,
         RelayCommand.ToDirectory.class,
         RelayCommand.ToMember.class,
-        DirectAnswer.class);
+        DirectAnswer.class,
+        RelayCommand.Use.class,
+        RelayCommand.Stay.class,
+        SessionNews.class);
   }
 }

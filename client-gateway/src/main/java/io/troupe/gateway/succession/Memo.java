@@ -1,6 +1,7 @@
 package io.troupe.gateway.succession;
 
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.function.Supplier;
 
 /**
@@ -34,6 +35,21 @@ public interface Memo {
   /** Makes a call with this one. */
   default <T> T during(Supplier<T> call) {
     return ScopedValue.where(OF_CALL, this).call(call::get);
+  }
+
+  /** The user who makes the request, where that is known. */
+  default OptionalInt uid() {
+    return OptionalInt.empty();
+  }
+
+  /** The same, of that user. */
+  default Memo by(int uid) {
+    return new UsersMemo(this, uid);
+  }
+
+  /** One of the same user that notes nothing. */
+  default Memo blank() {
+    return uid().isPresent() ? NONE.by(uid().getAsInt()) : NONE;
   }
 
   /** What an earlier process has noted for the same request. */

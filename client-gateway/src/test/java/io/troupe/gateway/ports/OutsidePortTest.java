@@ -258,7 +258,7 @@ final class OutsidePortTest {
 
   @Test
   void whatNodesBehindTheGatewayAreGreetedWithCanBeSent() {
-    Identify greeting = OutsidePort.greeting(new NodeId(new UUID(0, 1)));
+    Identify greeting = GatewayConduit.greeting(new NodeId(new UUID(0, 1)));
 
     assertThat(
             SerializationExtension.get(kit.system().classicSystem())

@@ -67,13 +67,18 @@ final class Bequest {
 
   /** Has a request carried out; once, where that matters, however often it comes. */
   void handle(Request r, Operation operation) {
-    if (kept.isEmpty() || !isOnce(r)) {
+    boolean isOnce = isOnce(r);
+    if (!isOnce && r.opcode() != Opcode.SETATTR && r.opcode() != Opcode.TMPFILE) {
       operation.handle(r);
       return;
     }
-    NotedRequests.Noted memo = kept.get().estate().requests().of(r.number());
-    r.onReplied(memo::answered);
-    ScopedValue.where(Memo.OF_CALL, memo).run(() -> operation.handle(r));
+    Memo memo = Memo.NONE;
+    if (isOnce && kept.isPresent()) {
+      NotedRequests.Noted noted = kept.get().estate().requests().of(r.number());
+      r.onReplied(noted::answered);
+      memo = noted;
+    }
+    ScopedValue.where(Memo.OF_CALL, memo.by(r.uid())).run(() -> operation.handle(r));
   }
 
   private static boolean isOnce(Request r) {

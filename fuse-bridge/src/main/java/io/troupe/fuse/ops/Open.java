@@ -1,5 +1,7 @@
 package io.troupe.fuse.ops;
 
+import io.troupe.actors.access.Rights;
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.fuse.protocol.OpenIn;
@@ -26,11 +28,14 @@ final class Open implements Operation {
     int flags = OpenIn.flags(r.memory(), r.body());
     boolean truncates = OpenIn.truncates(flags);
     int thread = r.pid();
-    Optional<OpenedFile> held = session.heldOpens().take(thread, r.nodeId());
+    long inode = r.nodeId();
+    CompletionStage<Result<Done>> allowed = session.fs().mayOpen(inode, r.uid(), rights(flags));
     CompletionStage<Result<OpenedFile>> opened =
-        held.isPresent()
-            ? opening.asItIsNow(held.get())
-            : session.fs().open(r.nodeId(), false).thenCompose(file -> unlessStale(file, thread));
+        allowed.thenCompose(
+            may ->
+                may instanceof Result.Failed<Done> f
+                    ? CompletableFuture.completedFuture(f.<OpenedFile>as())
+                    : open(inode, thread));
     if (truncates) {
       Memo memo = Memo.ofCall();
       opened = opened.thenCompose(file -> memo.during(() -> truncated(file)));
@@ -40,6 +45,18 @@ final class Open implements Operation {
       opened = opened.thenCompose(file -> opening.withoutPrivileges(file, caller));
     }
     r.answer(opened, (request, file) -> reply(request, file, flags));
+  }
+
+  private static int rights(int flags) {
+    int read = OpenIn.isReadOnly(flags) || OpenIn.isReadWrite(flags) ? Rights.READ : 0;
+    return OpenIn.isReadOnly(flags) && !OpenIn.truncates(flags) ? read : read | Rights.WRITE;
+  }
+
+  private CompletionStage<Result<OpenedFile>> open(long inode, int thread) {
+    Optional<OpenedFile> held = session.heldOpens().take(thread, inode);
+    return held.isPresent()
+        ? opening.asItIsNow(held.get())
+        : session.fs().open(inode, false).thenCompose(file -> unlessStale(file, thread));
   }
 
   private CompletionStage<Result<OpenedFile>> unlessStale(Result<OpenedFile> opened, int thread) {

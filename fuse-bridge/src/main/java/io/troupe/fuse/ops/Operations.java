@@ -31,6 +31,7 @@ public final class Operations implements Handler {
   private final Session session;
   private final IntConsumer staleTold;
   private final Init init;
+  private final long root;
   private final KilledCallers killed = new KilledCallers();
   private final @Nullable Operation[] table = new @Nullable Operation[Opcode.LIMIT];
 
@@ -50,6 +51,8 @@ public final class Operations implements Handler {
     session = new Session(fs, caching, clock, setsAccessTimes);
     staleTold = session.heldOpens()::toldStale;
     init = session.init();
+    root = fs.root();
+    session.notifier().rootIs(root);
     table[Opcode.INIT] = init;
     table[Opcode.DESTROY] = new Destroy();
     table[Opcode.INTERRUPT] = new Interrupt(session);
@@ -70,7 +73,7 @@ public final class Operations implements Handler {
     table[Opcode.RMDIR] = new RmDir(session);
     table[Opcode.RENAME] = new Rename(session);
     table[Opcode.RENAME2] = new Rename2(session);
-    table[Opcode.OPENDIR] = new OpenDir();
+    table[Opcode.OPENDIR] = new OpenDir(session);
     table[Opcode.READDIR] = new ReadDir(session);
     table[Opcode.READDIRPLUS] = new ReadDirPlus(session);
     table[Opcode.RELEASEDIR] = new ReleaseDir();
@@ -105,6 +108,7 @@ public final class Operations implements Handler {
       new FirstRoot().handle(r);
     } else {
       r.onStale(staleTold);
+      r.rootIs(root);
       session
           .bequest()
           .openedInVain(r)

@@ -7,7 +7,6 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.fuse.cache.ShownNames;
 import io.troupe.fuse.protocol.RenameIn;
-import io.troupe.fuse.protocol.Roots;
 import io.troupe.fuse.transport.Request;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -26,7 +25,7 @@ final class Rename implements Operation {
   }
 
   static void carryOut(Session session, Request r, int namesAt, RenameMode mode) {
-    long newParent = Roots.inodeOf(RenameIn.newDirectory(r.memory(), r.body()));
+    long newParent = r.inodeOf(RenameIn.newDirectory(r.memory(), r.body()));
     Name name = Arguments.name(r, namesAt);
     Name newName = Arguments.secondName(r, namesAt, name);
     Removing removing = new Removing(session);

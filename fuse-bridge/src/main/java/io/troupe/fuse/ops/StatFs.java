@@ -14,12 +14,13 @@ final class StatFs implements Operation {
 
   @Override
   public void handle(Request r) {
-    r.answer(session.fs().statistics(), StatFs::reply);
+    r.answer(session.fs().statistics(r.nodeId()), StatFs::reply);
   }
 
   private static void reply(Request r, VolumeStatistics s) {
-    // Inodes are limited by space alone: as many are free as blocks.
-    long free = s.freeBytes() / StatFsOut.BLOCK_BYTES;
+    // Without a quota inodes are limited by space alone: as many are free as blocks.
+    long free =
+        s.freeInodes() == Long.MAX_VALUE ? s.freeBytes() / StatFsOut.BLOCK_BYTES : s.freeInodes();
     StatFsOut.write(
         r.memory(), Request.REPLY_BODY, s.totalBytes(), s.freeBytes(), s.inodes() + free, free);
     r.reply(StatFsOut.BYTES);

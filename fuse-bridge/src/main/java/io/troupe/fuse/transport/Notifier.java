@@ -1,6 +1,7 @@
 package io.troupe.fuse.transport;
 
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
 import io.troupe.fuse.libc.CallState;
 import io.troupe.fuse.protocol.InvalEntryOut;
 import io.troupe.fuse.protocol.InvalInodeOut;
@@ -43,6 +44,7 @@ public final class Notifier {
   private volatile Optional<Channel> channel = Optional.empty();
 
   private volatile Roots roots = Roots.ONE;
+  private volatile long root = FileId.ROOT_INODE;
 
   private static ThreadPoolExecutor pool(
       int most, BlockingQueue<Runnable> queue, RejectedExecutionHandler full) {
@@ -59,6 +61,15 @@ public final class Notifier {
   /** How the kernel numbers inodes; to be told before all else. */
   public void number(Roots as) {
     roots = as;
+  }
+
+  /** The directory that the mount shows; likewise. */
+  public void rootIs(long inode) {
+    root = inode;
+  }
+
+  private long nodeOf(long inode) {
+    return roots.nodeOf(inode == root ? FileId.ROOT_INODE : inode);
   }
 
   public Roots roots() {
@@ -79,7 +90,7 @@ public final class Notifier {
     return send(
             InvalInodeOut.CODE,
             InvalInodeOut.BYTES,
-            (m, at) -> InvalInodeOut.writeAttributesOnly(m, at, roots.nodeOf(inode)))
+            (m, at) -> InvalInodeOut.writeAttributesOnly(m, at, nodeOf(inode)))
         == 0;
   }
 
@@ -95,7 +106,7 @@ public final class Notifier {
               send(
                   InvalEntryOut.CODE,
                   InvalEntryOut.bytes(name),
-                  (m, at) -> InvalEntryOut.write(m, at, roots.nodeOf(directory), name, flags));
+                  (m, at) -> InvalEntryOut.write(m, at, nodeOf(directory), name, flags));
         },
         atOnce);
   }

@@ -80,6 +80,7 @@ public final class Request {
   private int opcode;
   private long unique;
   private long nodeId;
+  private long root = FileId.ROOT_INODE;
   private IntConsumer staleTold = thread -> {};
   private Runnable whenReplied = Request::nothing;
   private boolean replied;
@@ -98,7 +99,18 @@ public final class Request {
   }
 
   public long nodeId() {
-    return Roots.inodeOf(nodeId);
+    return inodeOf(nodeId);
+  }
+
+  /** Of a number that the kernel has. */
+  public long inodeOf(long node) {
+    long inode = Roots.inodeOf(node);
+    return inode == FileId.ROOT_INODE ? root : inode;
+  }
+
+  /** The directory that the mount shows. */
+  public void rootIs(long inode) {
+    root = inode;
   }
 
   /** See {@link Roots}. */

@@ -19,6 +19,8 @@ import java.util.function.Consumer;
 public interface Peers {
   void follow(long inode, Consumer<Result<Attributes>> answer);
 
+  void attributes(long inode, Consumer<Result<Attributes>> answer);
+
   void lookup(long parent, Name name, Consumer<Result<Attributes>> answer);
 
   void climb(TransactionId id, long directory, long lookedFor, Consumer<Result<Climbed>> answer);

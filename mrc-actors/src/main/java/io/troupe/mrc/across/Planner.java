@@ -24,14 +24,45 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
       case Task.Unlink t -> answer.accept(unlink(t));
       case Task.RemoveDirectory t -> answer.accept(removeDirectory(t));
       case Task.Link t ->
-          answer.accept(
-              Result.ok(
-                  Plan.of(
-                      new Share.Link(t.inode()),
-                      new Share.Entry(t.newParent(), t.newName(), 0, t.inode(), 0),
-                      t.inode())));
-      case Task.Rename t -> rename(t, answer);
+          inSameTrees(
+              t.newParent(),
+              t.inode(),
+              answer,
+              () ->
+                  answer.accept(
+                      Result.ok(
+                          Plan.of(
+                              new Share.Link(t.inode()),
+                              new Share.Entry(t.newParent(), t.newName(), 0, t.inode(), 0),
+                              t.inode()))));
+      case Task.Rename t -> inSameTrees(t.parent(), t.newParent(), answer, () -> rename(t, answer));
     }
+  }
+
+  /**
+   * Goes on where a directory of this partition and another inode lie in the same trees. That one
+   * is gone is found out later.
+   */
+  private void inSameTrees(
+      long directory, long other, Consumer<Result<Plan>> answer, Runnable goOn) {
+    if (directory == other) {
+      goOn.run();
+      return;
+    }
+    peers.attributes(
+        other,
+        found -> {
+          if (found instanceof Result.Failed<Attributes> f && f.errno() != Errno.ENOENT) {
+            answer.accept(f.as());
+          } else if (found instanceof Result.Ok<Attributes>(Attributes there)
+              && local.records().attributes(directory)
+                  instanceof Result.Ok<Attributes>(Attributes here)
+              && !here.trees().equals(there.trees())) {
+            answer.accept(RenameRules.betweenTrees());
+          } else {
+            goOn.run();
+          }
+        });
   }
 
   private Result<Plan> makeDirectory(Task.MakeDirectory t) {

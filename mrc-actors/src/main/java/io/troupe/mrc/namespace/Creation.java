@@ -1,14 +1,18 @@
 package io.troupe.mrc.namespace;
 
 import io.troupe.actors.delegation.Reserved;
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Amount;
 import io.troupe.actors.volume.AttributeRules;
 import io.troupe.actors.volume.CreatedFile;
 import io.troupe.mrc.placement.DirectoryPlacement;
@@ -130,6 +134,17 @@ record Creation(
         && directories.place(directory.depth(), parent, name) != tree.partition.number()) {
       return Result.failed(Errno.EXDEV, name + " in directory " + parent);
     }
+    int gid = AttributeRules.groupOfNew(directory.attributes(), caller);
+    // What a holder has answered before there was a quota is taken.
+    Optional<Result.Failed<Done>> lack =
+        reserved.isPresent()
+            ? Optional.empty()
+            : tree.accounts()
+                .refusal(
+                    Account.of(caller.uid(), gid, directory.attributes().trees()), Amount.ONE_FILE);
+    if (lack.isPresent()) {
+      return lack.get().as();
+    }
     Head head = tree.head().orElseThrow();
     long inode = reserved.orElse(tree.inodeOf(head.nextSerial()));
     Optional<XLocSet> xlocs = Optional.empty();
@@ -156,7 +171,7 @@ record Creation(
     InodeRecord made =
         new InodeRecord(
             isNamed ? attributes : attributes.withLinks(0),
-            isDirectory ? parent : 0,
+            isDirectory || tree.notesParents() ? parent : 0,
             OptionalLong.empty(),
             xlocs,
             target,
@@ -251,7 +266,7 @@ record Creation(
     if (r.attributes().nlink() == 0) {
       tree.unmarkOrphan(r.attributes().inode());
     }
-    InodeRecord linked = r.linked(1, now);
+    InodeRecord linked = r.linked(1, now).inDirectory(0);
     tree.put(linked);
     return linked;
   }
@@ -276,6 +291,9 @@ record Creation(
     Result<InodeRecord> free = freeName(newParent, newName);
     if (!(free instanceof Result.Ok<InodeRecord>(InodeRecord directory))) {
       return Namespace.failure(free);
+    }
+    if (!r.attributes().trees().equals(directory.attributes().trees())) {
+      return RenameRules.betweenTrees();
     }
     if (!tree.enter(newParent, newName, inode)) {
       return Result.failed(Errno.ENOSPC, "too many names of one hash");

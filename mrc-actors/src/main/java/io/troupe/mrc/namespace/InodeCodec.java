@@ -6,6 +6,7 @@ import io.troupe.actors.fs.XLocSet;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /**
  * The value of {@link Table#INODE}, big endian.
@@ -16,11 +17,12 @@ import java.util.OptionalLong;
  *   | size of the pending cut (i64), if the file has grown since: flag 8 |
  *   | btime: seconds (i64), nanos (i32), of what no earlier version has made: flag 16 |
  *   | replicas of new files (u8), of a directory that says so: flag 32 |
+ *   | trees (u8), each (i64), of what lies in any: flag 64 |
  *   | symlink: target, to the end | regular file: xloc set, see XLocCodec |
  * </pre>
  *
  * Flags: 1 truncate pending, 2 has an xloc set, 4 has a target, 8 the cut is not at the file's
- * size, 16 has a btime, 32 says how many replicas new files have.
+ * size, 16 has a btime, 32 says how many replicas new files have, 64 lies in trees.
  */
 final class InodeCodec {
   private static final byte FORMAT = 1;
@@ -32,7 +34,8 @@ final class InodeCodec {
   private static final int CUT = 8;
   private static final int BORN = 16;
   private static final int REPLICAS = 32;
-  private static final int KNOWN = PENDING | XLOCS | TARGET | CUT | BORN | REPLICAS;
+  private static final int TREES = 64;
+  private static final int KNOWN = PENDING | XLOCS | TARGET | CUT | BORN | REPLICAS | TREES;
 
   private InodeCodec() {}
 
@@ -46,7 +49,8 @@ final class InodeCodec {
             | (r.xlocs().isPresent() ? XLOCS : 0)
             | (r.target().isPresent() ? TARGET : 0)
             | (r.attributes().btime().isPresent() ? BORN : 0)
-            | (r.newFileReplicas() > 0 ? REPLICAS : 0);
+            | (r.newFileReplicas() > 0 ? REPLICAS : 0)
+            | (r.attributes().trees().isEmpty() ? 0 : TREES);
     Attributes a = r.attributes();
     ByteBuffer out =
         ByteBuffer.allocate(
@@ -54,6 +58,7 @@ final class InodeCodec {
                 + (cutElsewhere ? 8 : 0)
                 + (a.btime().isPresent() ? TIME_BYTES : 0)
                 + (r.newFileReplicas() > 0 ? 1 : 0)
+                + (a.trees().isEmpty() ? 0 : 1 + Long.BYTES * a.trees().size())
                 + tail.length);
     out.put(FORMAT).put((byte) flags);
     out.putInt(a.mode()).putInt(a.nlink()).putInt(a.uid()).putInt(a.gid()).putInt(a.rdev());
@@ -68,6 +73,10 @@ final class InodeCodec {
     a.btime().ifPresent(t -> put(out, t));
     if (r.newFileReplicas() > 0) {
       out.put((byte) r.newFileReplicas());
+    }
+    if (!a.trees().isEmpty()) {
+      out.put((byte) a.trees().size());
+      a.trees().forEach(out::putLong);
     }
     return out.put(tail).array();
   }
@@ -104,6 +113,9 @@ final class InodeCodec {
       attributes = attributes.madeAt(time(in));
     }
     int replicas = (flags & REPLICAS) != 0 ? in.get() : 0;
+    if ((flags & TREES) != 0) {
+      attributes = attributes.withTrees(Stream.generate(in::getLong).limit(in.get()).toList());
+    }
     Optional<XLocSet> xlocs =
         (flags & XLOCS) != 0 ? Optional.of(XLocCodec.decode(in)) : Optional.empty();
     Optional<byte[]> target = Optional.empty();

@@ -13,7 +13,8 @@ import java.util.OptionalLong;
 /**
  * An inode as it is stored.
  *
- * @param parent of a directory; 0 for everything else
+ * @param parent the directory that has it; of others than directories 0 where that is not known, as
+ *     after a second name
  * @param pendingCut the size of a truncate that some OSDs may not have carried out
  * @param xlocs of a regular file
  * @param target of a symlink
@@ -43,6 +44,11 @@ record InodeRecord(
 
   InodeRecord inDirectory(long newParent) {
     return new InodeRecord(attributes, newParent, pendingCut, xlocs, target, newFileReplicas);
+  }
+
+  /** After a rename. */
+  InodeRecord movedTo(long newParent) {
+    return parent == 0 ? this : inDirectory(newParent);
   }
 
   InodeRecord toCut(OptionalLong sizeBytes) {

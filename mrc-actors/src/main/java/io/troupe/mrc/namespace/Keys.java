@@ -18,7 +18,7 @@ import java.util.UUID;
  *   OUTCOME                          | volume uuid (16) | partition (2) | client (16) | place (2) |
  *   HOLD                             | volume uuid (16) | inode (8) | name (0..255) |
  *   INTENT, DECISION                 | volume uuid (16) | partition (2) | since (8) | coordinator (2) | nonce (8) |
- *   HOLDER, FEED                     | volume uuid (16) | partition (2) | holder or number (8) |
+ *   HOLDER, FEED, AUDIT              | volume uuid (16) | partition (2) | holder or number (8) |
  *   HEAD                             | volume uuid (16) | partition (2) |
  * </pre>
  *
@@ -53,6 +53,11 @@ final class Keys {
 
   byte[] head(PartitionId partition) {
     return start(2).putShort((short) partition.number()).array();
+  }
+
+  /** With room for so many bytes behind the partition. */
+  ByteBuffer within(PartitionId partition, int more) {
+    return start(2 + more).putShort((short) partition.number());
   }
 
   byte[] numbered(PartitionId partition, long number) {

@@ -1,11 +1,14 @@
 package io.troupe.mrc.namespace;
 
+import io.troupe.actors.access.Protection;
 import io.troupe.actors.across.Climbed;
 import io.troupe.actors.across.Share;
 import io.troupe.actors.across.TransactionId;
+import io.troupe.actors.audit.AuditPage;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.DirectoryEntry;
@@ -173,7 +176,8 @@ public final class Namespace {
                     AttributeRules.modeOfSubdirectory(p.attributes(), mode),
                     caller.uid(),
                     AttributeRules.groupOfNew(p.attributes(), caller),
-                    p.newFileReplicas()));
+                    p.newFileReplicas(),
+                    p.attributes().trees()));
   }
 
   /**
@@ -236,6 +240,34 @@ public final class Namespace {
     return tree.head()
         .<Result<VolumeUsage>>map(h -> Result.ok(new VolumeUsage(h.inodes(), h.usedBytes())))
         .orElse(Result.failed(Errno.ENOENT, "the volume is not initialized"));
+  }
+
+  /** See {@link io.troupe.actors.volume.VolumeCommand.GetProtection}. */
+  public Result<Protection> protection(long inode, Name name) {
+    return atOnce(
+        now ->
+            existing(now, inode)
+                .map(
+                    r ->
+                        new Protection(
+                            r.attributes(),
+                            now.xattr(inode, Acl.ACCESS).orElseGet(() -> new byte[0]),
+                            r.parent(),
+                            name.isValidEntry()
+                                ? now.dentry(inode, name).map(Dentry::inode).orElse(0L)
+                                : 0,
+                            r.xlocs())));
+  }
+
+  public QuotaRecords quotas() {
+    return new QuotaRecords(partition, records);
+  }
+
+  /** Some entries of the audit log. */
+  public AuditPage audit(long from) {
+    try (Records.View now = records.view()) {
+      return AuditLog.read(partition, now.records(), from);
+    }
   }
 
   /** True once the volume was made and is not being removed. */

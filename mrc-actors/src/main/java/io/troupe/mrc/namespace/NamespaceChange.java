@@ -3,6 +3,7 @@ package io.troupe.mrc.namespace;
 import io.troupe.actors.across.Share;
 import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.across.Vote;
+import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.delegation.Deferred;
 import io.troupe.actors.delegation.Reserved;
 import io.troupe.actors.delegation.Taken;
@@ -24,6 +25,7 @@ import io.troupe.actors.volume.CreatedFile;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.Sighting;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.actors.volume.XattrMode;
@@ -52,6 +54,7 @@ public final class NamespaceChange {
   private final Promises promises;
   private final TreeChange tree;
   private final Feed feed;
+  private final Overlay overlay;
   private final FileTime now;
 
   /**
@@ -88,6 +91,7 @@ public final class NamespaceChange {
       LongPredicate mayBeOpen) {
     this.tree = new TreeChange(partition, overlay);
     this.now = now;
+    this.overlay = overlay;
     this.feed = new Feed(partition, overlay, now);
     this.life = new VolumeLife(tree, now);
     this.creation = new Creation(tree, now, placement, directories);
@@ -166,6 +170,52 @@ public final class NamespaceChange {
 
   private static <T> Result<T> gone() {
     return Result.failed(Errno.ENOENT, "the volume is being removed");
+  }
+
+  // ---- trees, quotas and the audit log
+
+  /**
+   * New files know their directory in these operations, which takes {@link
+   * io.troupe.actors.directory.Protocol#GRANTS}.
+   */
+  public void noteParents() {
+    tree.noteParents();
+  }
+
+  /** Whether those of these names that this partition has are as they were. */
+  public boolean areAsSeen(List<Sighting> sightings) {
+    return sightings.stream()
+        .filter(s -> tree.inode(s.directory()).isPresent() && s.name().isValidEntry())
+        .allMatch(
+            s -> tree.dentry(s.directory(), s.name()).map(Dentry::inode).orElse(0L) == s.inode());
+  }
+
+  /** See {@link VolumeCommand.Enclose}. */
+  public Result<Integer> enclose(long top, long parent, List<Long> inodes) {
+    return new Trees(tree).enclose(top, parent, inodes);
+  }
+
+  public Accounts accounts() {
+    return tree.accounts();
+  }
+
+  public Vouchers vouchers() {
+    return new Vouchers(tree, now);
+  }
+
+  public Loans loans() {
+    return new Loans(tree.accounts());
+  }
+
+  /** Whether the volume is there, and is to stay. */
+  public boolean isLive() {
+    return tree.takesNames();
+  }
+
+  public void audit(AuditEntry entry) {
+    if (isLive()) {
+      AuditLog.add(tree.partition, overlay, entry.at(now));
+    }
   }
 
   // ---- what clients ask for more than once

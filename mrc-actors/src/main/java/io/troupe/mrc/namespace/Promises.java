@@ -9,6 +9,8 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Amount;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -116,7 +118,10 @@ record Promises(TreeChange tree, FileTime now, Removal removal) {
   private Optional<Errno> flaw(Share share) {
     return switch (share) {
       case Share.Entry e -> flaw(e);
-      case Share.Make m -> Optional.empty();
+      case Share.Make m ->
+          tree.accounts()
+              .refusal(Account.of(m.uid(), m.gid(), m.trees()), Amount.ONE_FILE)
+              .map(Result.Failed::errno);
       case Share.Link l ->
           tree.inode(l.inode())
               .map(r -> Creation.flawOfLinked(tree, r))
@@ -175,7 +180,19 @@ record Promises(TreeChange tree, FileTime now, Removal removal) {
     tree.put(
         new InodeRecord(
             new Attributes(
-                inode, mode, 2, m.uid(), m.gid(), 0, 0, 0, now, now, now, Optional.of(now)),
+                inode,
+                mode,
+                2,
+                m.uid(),
+                m.gid(),
+                0,
+                0,
+                0,
+                now,
+                now,
+                now,
+                Optional.of(now),
+                m.trees()),
             m.parent(),
             OptionalLong.empty(),
             Optional.empty(),
@@ -195,7 +212,7 @@ record Promises(TreeChange tree, FileTime now, Removal removal) {
       case Share.Move m ->
           tree.inode(m.inode())
               .map(r -> r.linked(0, now))
-              .ifPresent(r -> tree.put(r.isDirectory() ? r.inDirectory(m.parent()) : r));
+              .ifPresent(r -> tree.put(r.movedTo(m.parent())));
     }
   }
 

@@ -1,6 +1,7 @@
 package io.troupe.mrc.namespace;
 
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import java.util.Optional;
@@ -26,5 +27,14 @@ public final class RenameRules {
       return Optional.empty();
     }
     return Optional.of(moved.isDirectory() ? Errno.ENOTDIR : Errno.EISDIR);
+  }
+
+  /**
+   * Nothing is moved or linked into a tree, or out of one: all below it would have to follow. mv(1)
+   * copies then.
+   */
+  public static <T> Result<T> betweenTrees() {
+    return Result.failed(
+        Errno.EXDEV, "one of the two lies in a directory with a quota or a key of its own");
   }
 }

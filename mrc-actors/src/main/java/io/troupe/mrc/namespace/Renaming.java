@@ -22,8 +22,11 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
       return Result.failed(Errno.EXDEV, "directory " + newParent + " is in another partition");
     }
     Result<InodeRecord> target = Namespace.directory(tree, newParent);
-    if (!(target instanceof Result.Ok<InodeRecord>)) {
+    if (!(target instanceof Result.Ok<InodeRecord>(InodeRecord to))) {
       return Namespace.failure(target);
+    }
+    if (!from.directory().attributes().trees().equals(to.attributes().trees())) {
+      return RenameRules.betweenTrees();
     }
     Optional<Errno> flaw = RenameRules.flawOfName(newName);
     if (flaw.isPresent()) {
@@ -72,14 +75,14 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
   private void leave(long parent, Removal.Found from, RenameMode mode) {
     Dentry entry = tree.dentry(parent, from.entry().name()).orElseThrow();
     if (mode.leavesWhiteout()) {
-      tree.redirect(parent, entry, makeWhiteout());
+      tree.redirect(parent, entry, makeWhiteout(from.directory()));
     } else {
       tree.remove(parent, entry);
     }
   }
 
   /** Root's, who alone may ask for one. */
-  private long makeWhiteout() {
+  private long makeWhiteout(InodeRecord directory) {
     Head head = tree.head().orElseThrow();
     long inode = tree.inodeOf(head.nextSerial());
     tree.put(
@@ -96,7 +99,8 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
                 now,
                 now,
                 now,
-                Optional.of(now)),
+                Optional.of(now),
+                directory.attributes().trees()),
             0,
             OptionalLong.empty(),
             Optional.empty(),
@@ -113,7 +117,7 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
   private void arrive(long parent, long newParent, InodeRecord moved, int replacedDirectories) {
     boolean crosses = moved.isDirectory() && parent != newParent;
     InodeRecord m = moved.linked(0, now);
-    tree.put(crosses ? m.inDirectory(newParent) : m);
+    tree.put(m.movedTo(newParent));
     if (parent == newParent) {
       tree.put(tree.inode(parent).orElseThrow().touched(-replacedDirectories, now));
     } else {
@@ -185,8 +189,8 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
     boolean crosses = parent != newParent;
     InodeRecord a2 = a.linked(0, now);
     InodeRecord b2 = b.linked(0, now);
-    tree.put(crosses && a.isDirectory() ? a2.inDirectory(newParent) : a2);
-    tree.put(crosses && b.isDirectory() ? b2.inDirectory(parent) : b2);
+    tree.put(a2.movedTo(newParent));
+    tree.put(b2.movedTo(parent));
     int change = crosses ? (b.isDirectory() ? 1 : 0) - (a.isDirectory() ? 1 : 0) : 0;
     tree.put(tree.inode(parent).orElseThrow().touched(change, now));
     if (crosses) {

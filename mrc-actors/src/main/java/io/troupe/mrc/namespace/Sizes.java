@@ -56,6 +56,10 @@ record Sizes(TreeChange tree, FileTime now) {
       return Namespace.failure(found);
     }
     Attributes a = r.attributes();
+    Optional<Result.Failed<Done>> lack = tree.accounts().refusalToReach(a, sizeBytes);
+    if (lack.isPresent()) {
+      return lack.get().as();
+    }
     long content = Math.max(a.sizeBytes(), writtenBytes);
     long cutAt = Math.min(Math.min(sizeBytes, content), r.pendingCut().orElse(Long.MAX_VALUE));
     Attributes cut = a.withSize(sizeBytes, a.truncateEpoch() + 1).withTimes(a.atime(), now, now);

@@ -29,7 +29,11 @@ public enum Table {
   /** volume, partition, holder → 1: it may have delegations. */
   HOLDER("mrc.holder"),
   /** volume, partition, number → see {@link Feed}. */
-  FEED("mrc.feed");
+  FEED("mrc.feed"),
+  /** volume, partition, kind, … → see {@link QuotaRecords}. */
+  QUOTA("mrc.quota"),
+  /** volume, partition, number → see {@link AuditLog}. */
+  AUDIT("mrc.audit");
 
   private final String index;
 

@@ -394,7 +394,7 @@ public class Tree {
   NameFound nameOf(long inode, long directory, long cookie, int max) {
     Optional<Long> parent =
         directory == 0
-            ? inode(inode).map(InodeRecord::parent).filter(p -> p != 0)
+            ? inode(inode).filter(InodeRecord::isDirectory).map(InodeRecord::parent)
             : Optional.empty();
     if (parent.isPresent()) {
       return new NameFound(Optional.empty(), parent.get(), 0, false);

@@ -3,6 +3,7 @@ package io.troupe.mrc.namespace;
 import io.troupe.actors.across.Share;
 import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.delegation.Subjects;
+import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.PartitionId;
@@ -15,10 +16,27 @@ import java.util.Optional;
 final class TreeChange extends Tree {
   private final Overlay overlay;
   private final Effects effects = new Effects();
+  private final Accounts accounts;
+  private boolean notesParents;
 
   TreeChange(PartitionId partition, Overlay overlay) {
     super(partition, overlay);
     this.overlay = overlay;
+    this.accounts = new Accounts(partition, overlay);
+  }
+
+  Accounts accounts() {
+    return accounts;
+  }
+
+  /** From now on: all nodes keep it up. */
+  void noteParents() {
+    notesParents = true;
+  }
+
+  /** Whether new files know their directory. */
+  boolean notesParents() {
+    return notesParents;
   }
 
   /** Grows with each change. */
@@ -38,8 +56,15 @@ final class TreeChange extends Tree {
   }
 
   void put(InodeRecord r) {
+    recount(r.attributes().inode(), Optional.of(r.attributes()));
     effects.subject(r.attributes().inode());
     putUnseen(r);
+  }
+
+  private void recount(long inode, Optional<Attributes> after) {
+    if (accounts.counts(inode)) {
+      accounts.changed(inode, super.inode(inode).map(InodeRecord::attributes), after);
+    }
   }
 
   /** With the attributes that it had: nobody's delegation is concerned. */
@@ -107,6 +132,7 @@ final class TreeChange extends Tree {
     for (Name name : xattrs(inode)) {
       removeXattr(inode, name);
     }
+    recount(inode, Optional.empty());
     overlay.delete(Table.INODE, keys.inode(inode));
     effects.subject(inode);
   }
@@ -233,6 +259,8 @@ final class TreeChange extends Tree {
           Table.OUTCOME,
           Table.HOLDER,
           Table.FEED,
+          Table.QUOTA,
+          Table.AUDIT,
           Table.INODE
         }) {
       int limit = max - removed;

@@ -18,6 +18,11 @@ public interface DirectoryPlacement {
    */
   int place(int depth, long parent, Name name);
 
+  /** How many the volume has. */
+  default int partitions() {
+    return 1;
+  }
+
   /** Whether one that is made so deep may come into another partition than its parent. */
   default boolean spreads(int depth) {
     return !equals(WITH_PARENT);

@@ -3,10 +3,12 @@ package io.troupe.mrc.volume;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.quota.Lent;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.pekko.RecordChange;
 import io.troupe.mrc.delegation.Grants;
+import io.troupe.mrc.namespace.Lack;
 import io.troupe.mrc.namespace.NamespaceChange;
 import io.troupe.mrc.namespace.Overlay;
 import io.troupe.mrc.namespace.Records;
@@ -52,6 +54,12 @@ final class Batches {
     void discarded(List<Tree.Garbage> files);
   }
 
+  /** Finds room of a quota. */
+  interface Lender {
+    /** Answers later, once: the change is tried anew then. */
+    void find(Lack lack, Consumer<Lent.Verdict> answer);
+  }
+
   /** What batches have to know of open files, and tell. */
   interface Openers {
     /** The next batch is being built. */
@@ -79,6 +87,7 @@ final class Batches {
   private final Openers openers;
   private final Grants grants;
   private final Runnable announced;
+  private final Lender lender;
   private final Port port;
   private final DiskLag lag;
   private final Damage damage;
@@ -91,6 +100,7 @@ final class Batches {
 
   private boolean certain;
   private boolean building;
+  private boolean notesParents;
 
   /** As many as wait for the lease before. */
   private static final int MAX_WAITING = 10_000;
@@ -120,6 +130,7 @@ final class Batches {
       Attempts attempts,
       Openers openers,
       Grants grants,
+      Lender lender,
       Runnable announced,
       Port port) {
     this.partition = partition;
@@ -133,6 +144,7 @@ final class Batches {
     this.openers = openers;
     this.grants = grants;
     this.announced = announced;
+    this.lender = lender;
     this.port = port;
     this.lag = new DiskLag(settings.durability());
     this.damage = new Damage(partition);
@@ -141,6 +153,11 @@ final class Batches {
   /** From the next batch on. */
   void goBy(MetadataDurability durability) {
     lag.goBy(durability);
+  }
+
+  /** From the next batch on; see {@link NamespaceChange#noteParents}. */
+  void noteParents() {
+    notesParents = true;
   }
 
   /** Names the batch that is on its way to the disk, if any. */
@@ -275,6 +292,9 @@ final class Batches {
       NamespaceChange change =
           new NamespaceChange(
               partition, overlay, FileTime.of(now), placing, directories, openers::mayBeOpen);
+      if (notesParents) {
+        change.noteParents();
+      }
       List<QueuedChange<?>> batch = new ArrayList<>();
       boolean spoilt = false;
       List<Runnable> batchAnswers = new ArrayList<>();
@@ -292,7 +312,8 @@ final class Batches {
         }
         Optional<Runnable> answer = Optional.empty();
         try {
-          answer = operation.apply(change, room, grants, this::guarded, () -> resume(operation));
+          answer =
+              operation.apply(change, room, grants, lender, this::guarded, () -> resume(operation));
           if (answer.isEmpty()) {
             attempts.waits(operation);
             beginAnew(batch);
@@ -335,7 +356,7 @@ final class Batches {
     }
   }
 
-  /** Who held alone what it rests on has handed over. */
+  /** Who held alone what it rests on has handed over, or room was looked for. */
   private void resume(QueuedChange<?> operation) {
     pending.add(operation);
     next();

@@ -137,7 +137,12 @@ final class Delegating implements Grants.Port {
       case VolumeCommand.FollowAll c -> c.inodes();
       case VolumeCommand.ReadDirectory c -> List.of();
       case VolumeCommand.ReadLink c -> List.of(); // never changes
-      case VolumeCommand.GetUsage c -> List.of();
+      case VolumeCommand.GetUsage _,
+          VolumeCommand.GetProtection _,
+          VolumeCommand.GetQuotas _,
+          VolumeCommand.ListQuotas _,
+          VolumeCommand.ReadAudit _ ->
+          List.of();
     };
   }
 

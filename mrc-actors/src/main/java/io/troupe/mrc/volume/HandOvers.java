@@ -19,6 +19,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -35,6 +36,7 @@ final class HandOvers {
   private final Consumer<QueuedChange<?>> changes;
   private final Supplier<Room> room;
   private final Clock clock;
+  private final BooleanSupplier seesEachChange;
 
   HandOvers(
       Namespace namespace,
@@ -44,7 +46,9 @@ final class HandOvers {
       TouchedFiles touched,
       Consumer<QueuedChange<?>> changes,
       Supplier<Room> room,
+      BooleanSupplier seesEachChange,
       Clock clock) {
+    this.seesEachChange = seesEachChange;
     this.namespace = namespace;
     this.directories = directories;
     this.grants = grants;
@@ -56,7 +60,7 @@ final class HandOvers {
   }
 
   private boolean areWelcome() {
-    return room.get() == Room.THERE && opens.hasRoom();
+    return room.get() == Room.THERE && opens.hasRoom() && !seesEachChange.getAsBoolean();
   }
 
   void claim(VolumeCommand.Claim c) {

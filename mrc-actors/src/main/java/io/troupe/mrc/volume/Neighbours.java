@@ -48,6 +48,7 @@ final class Neighbours implements LocalPartition {
   private final Coordinator coordinator;
   private final Participant participant;
   private final Names names;
+  private final Oversight oversight;
 
   private record Held(VolumeCommand.Asked command, Runnable again, long asked) {}
 
@@ -74,7 +75,9 @@ final class Neighbours implements LocalPartition {
       Consumer<QueuedChange<?>> changes,
       Consumer<VolumeCommand.Asked> again,
       BooleanSupplier room,
+      Oversight oversight,
       Clock clock) {
+    this.oversight = oversight;
     this.partition = partition;
     this.maxHeld = maxHeld;
     this.namespace = namespace;
@@ -142,7 +145,10 @@ final class Neighbours implements LocalPartition {
       return false;
     }
     Optional<Spread> spread = spread(change);
-    spread.ifPresent(s -> coordinator.begin(s.task(), attempt, asked, s.answer()));
+    spread.ifPresent(
+        s ->
+            coordinator.begin(
+                s.task(), attempt, asked, oversight.across(change, attempt, s.answer())));
     return spread.isPresent();
   }
 

@@ -23,6 +23,12 @@ record PartitionPeers(Surroundings around) implements Peers {
   }
 
   @Override
+  public void attributes(long inode, Consumer<Result<Attributes>> answer) {
+    around.<Attributes>ask(
+        PartitionId.numberOf(inode), r -> new VolumeCommand.GetAttributes(inode, r), answer);
+  }
+
+  @Override
   public void lookup(long parent, Name name, Consumer<Result<Attributes>> answer) {
     around.<Attributes>ask(
         PartitionId.numberOf(parent), r -> new VolumeCommand.Lookup(parent, name, r), answer);

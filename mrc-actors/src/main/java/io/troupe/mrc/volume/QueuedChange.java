@@ -3,20 +3,27 @@ package io.troupe.mrc.volume;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Lent;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.mrc.delegation.Author;
 import io.troupe.mrc.delegation.Grants;
+import io.troupe.mrc.namespace.Lack;
 import io.troupe.mrc.namespace.NamespaceChange;
 import io.troupe.mrc.namespace.Replay;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 
 /**
@@ -31,6 +38,8 @@ final class QueuedChange<T> {
   }
 
   private final Function<NamespaceChange, Result<T>> change;
+  private BiFunction<NamespaceChange, Supplier<Result<T>>, Result<T>> frame =
+      (n, inner) -> inner.get();
   private final boolean reclaims;
   private boolean syncs;
   private Optional<Asked<T>> asked = Optional.empty();
@@ -40,6 +49,11 @@ final class QueuedChange<T> {
 
   /** What the Volume does by itself, it does whatever holders have deferred. */
   private boolean yields;
+
+  /** Of searches for room that have not found all that was wanted. */
+  private Map<Account, Lent.Verdict> verdicts = Map.of();
+
+  private boolean waitsForVouchers;
 
   /** Each is told at once, and tells others by the executor. */
   private final List<BiConsumer<Result<T>, Executor>> answers = new ArrayList<>(1);
@@ -90,6 +104,18 @@ final class QueuedChange<T> {
   QueuedChange<T> by(Author who) {
     author = who;
     yields = true;
+    return this;
+  }
+
+  /** The same, with something before or behind its change. */
+  QueuedChange<T> around(BiFunction<NamespaceChange, Supplier<Result<T>>, Result<T>> frame) {
+    this.frame = frame;
+    return this;
+  }
+
+  /** The same, refused with EBUSY where vouchers have the room that it lacks. */
+  QueuedChange<T> patient() {
+    waitsForVouchers = true;
     return this;
   }
 
@@ -195,16 +221,20 @@ final class QueuedChange<T> {
    * @param room for what needs it
    * @param guarded runs an answer that may read records
    * @param again is run when it may be tried anew
-   * @return empty where a holder has to hand over first: the overlay is of no use then
+   * @return empty where a holder has to hand over first, or room is looked for: the overlay is of
+   *     no use then
    */
   Optional<Runnable> apply(
       NamespaceChange namespace,
       Room room,
       Grants grants,
+      Batches.Lender lender,
       Consumer<Runnable> guarded,
       Runnable again) {
     Function<NamespaceChange, Result<T>> possible =
-        room == Room.THERE || reclaims ? change : n -> room.refusal();
+        room == Room.THERE || reclaims
+            ? n -> frame.apply(n, () -> withinQuotas(n))
+            : n -> room.refusal();
     // An attempt before may have been carried out while there was room.
     Result<T> result =
         asked.isPresent()
@@ -212,7 +242,20 @@ final class QueuedChange<T> {
             : possible.apply(namespace);
     List<Long> subjects = namespace.ended();
     List<Long> looks = namespace.takeLooks();
+    Optional<Lack> lack = namespace.accounts().takeLack();
     if (yields && grants.holdsBack(author, looks, again)) {
+      return Optional.empty();
+    }
+    if (lack.isPresent() && !verdicts.containsKey(lack.get().account())) {
+      lender.find(
+          lack.get(),
+          verdict -> {
+            if (verdict != Lent.Verdict.GIVEN) {
+              verdicts = new HashMap<>(verdicts);
+              verdicts.put(lack.get().account(), verdict);
+            }
+            again.run();
+          });
       return Optional.empty();
     }
     grants.changing(subjects);
@@ -224,6 +267,20 @@ final class QueuedChange<T> {
                   : grants.changed(author, subjects, alone(result), result instanceof Result.Ok<T>);
           answer(result, answer -> recalled.execute(() -> guarded.accept(answer)));
         });
+  }
+
+  private Result<T> withinQuotas(NamespaceChange n) {
+    Result<T> result = change.apply(n);
+    Optional<Lent.Verdict> verdict = n.accounts().lack().map(lack -> verdicts.get(lack.account()));
+    if (verdict.equals(Optional.of(Lent.Verdict.UNKNOWN))) {
+      return Result.failed(
+          Errno.EAGAIN, "a partition that may have room of a quota does not answer");
+    }
+    return waitsForVouchers
+            && verdict.equals(Optional.of(Lent.Verdict.NOT_YET))
+            && result instanceof Result.Failed<T> f
+        ? Result.failed(Errno.EBUSY, f.detail())
+        : result;
   }
 
   private static boolean isInterim(Result<?> result) {

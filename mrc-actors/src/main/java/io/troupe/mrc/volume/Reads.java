@@ -19,6 +19,19 @@ final class Reads {
       case VolumeCommand.GetXattr c -> c.replyTo().tell(namespace.xattr(c.inode(), c.name()));
       case VolumeCommand.ListXattrs c -> c.replyTo().tell(namespace.xattrs(c.inode()));
       case VolumeCommand.GetUsage c -> c.replyTo().tell(namespace.usage());
+      case VolumeCommand.GetProtection c ->
+          c.replyTo().tell(namespace.protection(c.inode(), c.name()));
+      case VolumeCommand.GetQuotas c ->
+          c.replyTo()
+              .tell(
+                  Result.ok(
+                      c.accounts().stream()
+                          .limit(Attributes.MAX_TREES + 3)
+                          .map(namespace.quotas()::quota)
+                          .toList()));
+      case VolumeCommand.ListQuotas c ->
+          c.replyTo().tell(Result.ok(namespace.quotas().list(c.after())));
+      case VolumeCommand.ReadAudit c -> c.replyTo().tell(Result.ok(namespace.audit(c.from())));
       case VolumeCommand.Follow c ->
           c.replyTo()
               .tell(

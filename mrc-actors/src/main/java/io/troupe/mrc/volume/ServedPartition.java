@@ -1,6 +1,7 @@
 package io.troupe.mrc.volume;
 
 import io.troupe.actors.delegation.Taken;
+import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -10,6 +11,8 @@ import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.StoreException;
 import io.troupe.mrc.delegation.Author;
 import io.troupe.mrc.delegation.Grants;
@@ -45,6 +48,10 @@ final class ServedPartition {
   private final HandOvers handOvers;
   private final Watchers watchers;
   private final Damage damage;
+  private final Oversight oversight = new Oversight(this::change);
+  private final Lending lending;
+  private final Quotas quotas;
+  private boolean hasFeatures;
 
   /**
    * Begins to serve; the records do not count yet.
@@ -118,6 +125,7 @@ final class ServedPartition {
             this::change,
             this::answer,
             () -> disk.room() != Room.NONE,
+            oversight,
             clock);
     TouchedFiles touched = new TouchedFiles();
     this.changes = new ChangeRules(opens, neighbours, touched);
@@ -139,7 +147,12 @@ final class ServedPartition {
             touched,
             this::change,
             disk::room,
+            () -> hasFeatures,
             clock);
+    this.lending =
+        new Lending(partition, directories.partitions(), namespace.quotas(), around, this::change);
+    this.quotas =
+        new Quotas(partition, namespace.quotas(), lending, opens::mayBeOpen, around, this::change);
     this.watchers = new Watchers(around, this::change);
     this.batches =
         new Batches(
@@ -153,9 +166,21 @@ final class ServedPartition {
             attempts,
             opens,
             delegating.grants(),
+            lending,
             watchers::wake,
             disk);
     batches.whenCertain(() -> unasked(delegating::begin), Optional.empty());
+    batches.whenCertain(() -> unasked(quotas::begin), Optional.empty());
+  }
+
+  /** What the directory says of the volume now. */
+  void goBy(VolumePolicy policy, int protocol) {
+    policy.durability().ifPresent(batches::goBy);
+    hasFeatures = !policy.features().isEmpty();
+    oversight.audit(policy.features().contains(VolumeFeature.AUDIT));
+    if (protocol >= Protocol.GRANTS) {
+      batches.noteParents();
+    }
   }
 
   Batches batches() {
@@ -249,6 +274,17 @@ final class ServedPartition {
       case VolumeCommand.Reserve c -> handOvers.reserve(c);
       case VolumeCommand.HandOver c -> change(handOvers.take(c, Optional.empty()).synced());
       case VolumeCommand.Watch c -> watchers.watch(c);
+      case VolumeCommand.Enclose c ->
+          change(
+              QueuedChange.<Integer>growing(
+                      n -> n.enclose(c.tree(), c.parent(), c.inodes()), c.replyTo()::tell)
+                  .by(Author.NOBODY));
+      case VolumeCommand.SetQuota c -> quotas.set(c);
+      case VolumeCommand.Vouch c -> quotas.vouch(c);
+      case VolumeCommand.ReturnVoucher c -> quotas.giveBack(c);
+      case VolumeCommand.Borrow c -> lending.lend(c);
+      case VolumeCommand.Collect c -> lending.giveBack(c);
+      case VolumeCommand.Audit c -> oversight.add(c.entry(), c.replyTo()::tell);
       case VolumeCommand.OfMember c ->
           c.refuse(Errno.EOPNOTSUPP, "no other node keeps " + partition);
 
@@ -266,9 +302,9 @@ final class ServedPartition {
 
       case VolumeCommand.Initialize c ->
           change(QueuedChange.growing(n -> n.initialize(c.policy()), c.replyTo()::tell).synced());
-      case VolumeCommand.Change c -> change(changes.operation(c, Optional.empty()));
+      case VolumeCommand.Change c -> change(operation(c, Optional.empty()));
       case VolumeCommand.Durable(VolumeCommand.Change c) ->
-          change(changes.operation(c, Optional.empty()).synced());
+          change(operation(c, Optional.empty()).synced());
       case VolumeCommand.Once(Attempt attempt, VolumeCommand.Repeatable c)
           when attempt.isForOther(incarnation) ->
           c.refuse(Errno.EAGAIN, "partition " + partition + " has begun anew");
@@ -352,20 +388,26 @@ final class ServedPartition {
     switch (command) {
       case VolumeCommand.Change c -> {
         if (!neighbours.joins(c, attempt)) {
-          QueuedChange<?> operation = changes.operation(c, Optional.of(attempt));
+          QueuedChange<?> operation = operation(c, Optional.of(attempt));
           change(DiskLag.isReliedOn(attempt) ? operation.synced() : operation);
         }
       }
       case VolumeCommand.OpenFile c ->
           open(c, Optional.of(attempt), new VolumeCommand.Once(attempt, c));
       case VolumeCommand.Durable(VolumeCommand.Change c) ->
-          change(changes.operation(c, Optional.of(attempt)).synced());
-      case VolumeCommand.BeginTruncate c -> change(truncate(c).once(attempt, Replay.DESCRIBED));
+          change(operation(c, Optional.of(attempt)).synced());
+      case VolumeCommand.BeginTruncate c ->
+          change(
+              oversight.of(truncate(c), c, Optional.of(attempt)).once(attempt, Replay.DESCRIBED));
       case VolumeCommand.HandOver c -> {
         QueuedChange<Taken> taking = handOvers.take(c, Optional.of(attempt));
         change(DiskLag.isReliedOn(attempt) ? taking.synced() : taking);
       }
     }
+  }
+
+  private QueuedChange<?> operation(VolumeCommand.Change c, Optional<Attempt> attempt) {
+    return oversight.of(changes.operation(c, attempt), c, attempt);
   }
 
   /** On the disk before the OSDs cut, which cannot be taken back. */

@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -344,11 +345,8 @@ public final class VolumeEntity {
   }
 
   private void followDirectory() {
-    Registry.get(context.getSystem())
-        .view()
-        .volume(partition.volume())
-        .flatMap(v -> v.policy().durability())
-        .ifPresent(batches::goBy);
+    DirectoryView view = Registry.get(context.getSystem()).view();
+    view.volume(partition.volume()).ifPresent(v -> served.goBy(v.policy(), view.protocol()));
   }
 
   /** When nothing waits any more. What is open clients tell the next one. */

@@ -123,6 +123,11 @@ class ParticipantTest {
   /** One of them does not answer, the other one has dropped everything. */
   private static final class Coordinators implements Peers {
     @Override
+    public void attributes(long inode, Consumer<Result<Attributes>> answer) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
     public void verdict(TransactionId id, long ticket, Consumer<Result<Boolean>> answer) {
       answer.accept(
           id.coordinator() == AWAY ? Result.failed(Errno.EAGAIN) : Result.ok(Boolean.FALSE));

@@ -3,6 +3,7 @@ package io.troupe.mrc.namespace;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;

@@ -80,6 +80,9 @@ final class SimBatches {
                 },
                 0,
                 EnumSet.allOf(Rule.class)),
+            (lack, answer) -> {
+              throw new AssertionError("there is no quota");
+            },
             () -> {},
             new Batches.Port() {
               @Override

@@ -33,4 +33,11 @@ final class AtOffice {
     Security security = LocalNodes.security(config);
     return Offices.ask(office, security.trust(), security.key(), words);
   }
+
+  /** To the cluster of that node. */
+  Outside connect(CommonOptions common) {
+    ClusterOptions cluster = new ClusterOptions();
+    cluster.node = node;
+    return Outside.connect(cluster, common.load(ConfigFactory.empty()));
+  }
 }

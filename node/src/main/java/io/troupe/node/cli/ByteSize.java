@@ -16,13 +16,32 @@ final class ByteSize {
   static final class Converter implements ITypeConverter<Integer> {
     @Override
     public Integer convert(String value) {
-      try {
-        return Math.toIntExact(
-            ConfigFactory.parseString("size = " + ConfigUtil.quoteString(value)).getBytes("size"));
-      } catch (ConfigException | ArithmeticException e) {
-        throw new TypeConversionException("'" + value + "' is no size such as 64KiB or 1MiB");
+      long bytes = parse(value);
+      if (bytes != (int) bytes) {
+        throw noSize(value);
       }
+      return (int) bytes;
     }
+  }
+
+  /** Reads one that may be large. */
+  static final class LongConverter implements ITypeConverter<Long> {
+    @Override
+    public Long convert(String value) {
+      return parse(value);
+    }
+  }
+
+  private static long parse(String value) {
+    try {
+      return ConfigFactory.parseString("size = " + ConfigUtil.quoteString(value)).getBytes("size");
+    } catch (ConfigException | IllegalArgumentException e) {
+      throw noSize(value);
+    }
+  }
+
+  private static TypeConversionException noSize(String value) {
+    return new TypeConversionException("'" + value + "' is no size such as 64KiB or 1MiB");
   }
 
   /** For people: 1.5 GiB. */

@@ -7,9 +7,12 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
 
 /** {@code troupe chvol NAME}. */
 @Command(
@@ -26,21 +29,46 @@ final class ChangeVolumeCommand implements Callable<Integer> {
   @Option(
       names = "--durability",
       paramLabel = "WHEN",
-      required = true,
       converter = MakeVolumeCommand.DurabilityConverter.class,
       description =
           "when its metadata are on the disk: always (before a change is acknowledged) or interval"
               + " (within troupe.mrc.sync-interval, or when an fsync asks)")
-  private MetadataDurability durability = MetadataDurability.ALWAYS;
+  private @Nullable MetadataDurability durability;
+
+  @Option(
+      names = "--audit",
+      paramLabel = "on|off",
+      description = "whether it notes who does what to which file, which troupe audit shows")
+  private @Nullable Switch audit;
+
+  @Spec private CommandSpec spec = CommandSpec.create();
+
+  enum Switch {
+    ON,
+    OFF
+  }
 
   @Override
   public Integer call() throws InterruptedException {
+    if (durability == null && audit == null) {
+      throw new ParameterException(
+          spec.commandLine(), "nothing to change: name --durability or --audit");
+    }
     try (Outside troupe =
         Outside.connect(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
-      troupe.ask(() -> troupe.client().changeDurability(name, durability));
-      System.out.printf(
-          "volume %s has durability %s; its mounts go by that within some seconds%n",
-          name, durability.name().toLowerCase(Locale.ROOT));
+      MetadataDurability wanted = durability;
+      if (wanted != null) {
+        troupe.ask(() -> troupe.client().changeDurability(name, wanted));
+        System.out.printf(
+            "volume %s has durability %s; its mounts go by that within some seconds%n",
+            name, wanted.name().toLowerCase(Locale.ROOT));
+      }
+      if (audit != null) {
+        troupe.ask(() -> troupe.client().changeAudit(name, audit == Switch.ON));
+        System.out.printf(
+            "volume %s %s its audit log within some seconds%n",
+            name, audit == Switch.ON ? "begins" : "ends");
+      }
     }
     return 0;
   }

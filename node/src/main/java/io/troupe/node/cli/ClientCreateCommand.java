@@ -1,5 +1,6 @@
 package io.troupe.node.cli;
 
+import io.troupe.actors.access.Grant;
 import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Key;
 import io.troupe.actors.security.KeyFile;
@@ -11,8 +12,10 @@ import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.security.KeyPair;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -24,11 +27,12 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "create",
     description =
-        "Make a key for one machine, which names it by --key. Who has it can read and change all volumes.",
+        "Make a key for one machine, which names it by --key. Without limits it reads and changes all volumes, and looks after the cluster.",
     mixinStandardHelpOptions = true)
 final class ClientCreateCommand implements Callable<Integer> {
   @ParentCommand private @Nullable ClientCommand parent;
   @Mixin private final AtOffice office = new AtOffice();
+  @Mixin private final GrantOptions limits = new GrantOptions();
 
   @Parameters(paramLabel = "NAME", description = "by which it is listed and withdrawn")
   private String name = "";
@@ -37,7 +41,7 @@ final class ClientCreateCommand implements Callable<Integer> {
   private @Nullable Path out;
 
   @Override
-  public Integer call() throws IOException {
+  public Integer call() throws IOException, InterruptedException {
     Path file =
         (out == null ? Path.of(Bearer.fresh(name, Set.of()).name() + ".pem") : out)
             .toAbsolutePath();
@@ -48,9 +52,14 @@ final class ClientCreateCommand implements Callable<Integer> {
     if (!Files.isWritable(file.resolveSibling("."))) {
       throw new CommandFailure("cannot make " + file + "; --out names another file");
     }
+    CommonOptions common = ClientCommand.of(parent);
+    Optional<Grant> grant = limits.grant(() -> office.connect(common));
     KeyPair pair = Key.pair();
-    List<String> said =
-        office.ask(ClientCommand.of(parent), Clerk.CREATE, name, OfficeWords.of(pair.getPublic()));
+    Stream<String> words =
+        Stream.concat(
+            Stream.of(Clerk.CREATE, name, OfficeWords.of(pair.getPublic())),
+            grant.map(Grant::words).stream());
+    List<String> said = office.ask(common, words.toArray(String[]::new));
     new KeyFile(file).write(OfficeWords.key(pair, said.getFirst()));
     System.out.printf(
         "The key of %s is in %s. Keep it secret, and where it can be replaced: it renews itself%n",

@@ -6,6 +6,7 @@ import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.volume.VolumeFeature;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -24,6 +25,7 @@ final class Json {
         .durability()
         .ifPresent(d -> all.put("durability", d.name().toLowerCase(Locale.ROOT)));
     all.put("replicas", v.policy().replicas());
+    all.put("audit", v.policy().features().contains(VolumeFeature.AUDIT));
     return all;
   }
 

@@ -1,5 +1,6 @@
 package io.troupe.node.cli;
 
+import io.troupe.actors.access.Grant;
 import io.troupe.actors.security.Bearer;
 import io.troupe.node.keys.Clerk;
 import io.troupe.node.keys.Ledger;
@@ -19,7 +20,7 @@ import picocli.CommandLine.ParentCommand;
     description = "List the nodes and clients that were given a key.",
     mixinStandardHelpOptions = true)
 final class KeyListCommand implements Callable<Integer> {
-  private static final String ROW = "%-36s  %-20s %s%n";
+  private static final String ROW = "%-36s  %-20s %-10s %s%n";
 
   @ParentCommand private @Nullable KeyCommand parent;
   @Mixin private final AtOffice office = new AtOffice();
@@ -42,18 +43,25 @@ final class KeyListCommand implements Callable<Integer> {
                               "for",
                               kind(e),
                               "withdrawn",
-                              e.isWithdrawn()))
+                              e.isWithdrawn(),
+                              "allows",
+                              allows(e)))
                   .toList()));
       return 0;
     }
-    System.out.printf(ROW, "NAME", "FOR", "STATE");
+    System.out.printf(ROW, "NAME", "FOR", "STATE", "ALLOWS");
     for (Ledger.Entry e : entries) {
-      System.out.printf(ROW, e.bearer().name(), kind(e), e.isWithdrawn() ? "withdrawn" : "issued");
+      System.out.printf(
+          ROW, e.bearer().name(), kind(e), e.isWithdrawn() ? "withdrawn" : "issued", allows(e));
     }
     return 0;
   }
 
   private static String kind(Ledger.Entry e) {
     return Bearer.kind(e.bearer().roles()).replace(' ', ',');
+  }
+
+  private static String allows(Ledger.Entry e) {
+    return e.bearer().grant().map(Grant::toString).orElse("all that a node does");
   }
 }

@@ -18,7 +18,7 @@ import java.util.concurrent.ExecutionException;
  */
 final class TreeWalk {
   /** However large a directory is, it is read in parts. */
-  private static final int PAGE_ENTRIES = 512;
+  static final int PAGE_ENTRIES = 512;
 
   /** Lists a part of a directory, as the file system does. */
   interface Pages {

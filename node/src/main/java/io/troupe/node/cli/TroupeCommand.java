@@ -45,6 +45,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
       InviteCommand.class,
       ClientCommand.class,
       KeyCommand.class,
+      QuotaCommand.class,
+      AuditCommand.class,
       StatusCommand.class,
       DoctorCommand.class,
       ConfigCommand.class,

@@ -52,17 +52,20 @@ public record Authority(Key key) {
     }
   }
 
-  /** The chain of who has that key. Each process both makes and takes connections. */
+  /** The chain of who has that key. Each process but a guest both makes and takes connections. */
   public List<X509Certificate> certify(
       Bearer bearer, PublicKey of, Instant now, Duration lifetime) {
     X500Principal issuer = key.certificate().getSubjectX500Principal();
-    KeyPurposeId[] both = {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
+    KeyPurposeId[] uses =
+        bearer.grant().isPresent()
+            ? new KeyPurposeId[] {KeyPurposeId.id_kp_clientAuth}
+            : new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};
     try {
       X509v3CertificateBuilder theirs =
           draft(issuer, new X500Principal(bearer.subject()), of, now, lifetime)
               .addExtension(Extension.basicConstraints, true, new BasicConstraints(false))
               .addExtension(Extension.keyUsage, true, new KeyUsage(KeyUsage.digitalSignature))
-              .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(both));
+              .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(uses));
       return List.of(signed(theirs, key.secret()), key.certificate());
     } catch (IOException e) {
       throw new UncheckedIOException(e);

@@ -1,5 +1,7 @@
 package io.troupe.node.keys;
 
+import io.troupe.actors.access.Grant;
+import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Pem;
@@ -31,7 +33,10 @@ public final class Clerk {
   /** Roles, seconds; answered with a token. */
   public static final String INVITE = "invite";
 
-  /** Name, public key; answered with the chain. */
+  /**
+   * Name, public key, and the words of a grant, which earlier versions leave out; answered with the
+   * chain.
+   */
   public static final String CREATE = "create";
 
   /** Name; answered with whether all members have heard so, and whether it has the authority. */
@@ -47,6 +52,11 @@ public final class Clerk {
   public interface Members {
     /** Whether all have heard what the ledger says now. */
     boolean tellAll() throws InterruptedException;
+
+    /** See {@link io.troupe.actors.directory.Protocol}. */
+    default int protocol() {
+      return Protocol.NEWEST;
+    }
   }
 
   /** Where the office is. */
@@ -97,7 +107,14 @@ public final class Clerk {
                   at,
                   Bearer.roles(words.get(1)),
                   Duration.ofSeconds(Long.parseLong(words.get(2)))));
-      case CREATE + "/2" -> List.of(create(words.get(1), OfficeWords.publicKey(words.get(2))));
+      case CREATE + "/2" ->
+          List.of(
+              create(Bearer.fresh(words.get(1), Set.of()), OfficeWords.publicKey(words.get(2))));
+      case CREATE + "/3" ->
+          List.of(
+              create(
+                  Bearer.guest(words.get(1), Grant.parse(words.get(3))),
+                  OfficeWords.publicKey(words.get(2))));
       case WITHDRAW + "/1" -> withdraw(bearer, words.get(1));
       case LIST + "/0" -> List.copyOf(ledger.lines());
       default ->
@@ -145,8 +162,13 @@ public final class Clerk {
     return answer;
   }
 
-  private synchronized String create(String name, PublicKey key) throws IOException {
-    Bearer bearer = Bearer.fresh(name, Set.of());
+  private synchronized String create(Bearer bearer, PublicKey key) throws IOException {
+    String name = bearer.name();
+    if (bearer.grant().isPresent() && members.protocol() < Protocol.GRANTS) {
+      // Such a node would take the key for one of somebody's own, and trust it in all.
+      throw new IllegalArgumentException(
+          "the cluster has not begun yet, or some of its nodes run an earlier version of Troupe; until then it makes keys with --trusted alone");
+    }
     if (!ledger.called(name).isEmpty()) {
       throw new IllegalArgumentException(
           "%1$s has a key: take another name, or troupe key withdraw %1$s first".formatted(name));

@@ -75,6 +75,11 @@ public final class LedgerGossip implements Clerk.Members, AutoCloseable {
         && nodes.stream().allMatch(s -> s.online() || s.record().isGivenUp());
   }
 
+  @Override
+  public int protocol() {
+    return Registry.get(system).view().protocol();
+  }
+
   private boolean tell(Replicator.WriteConsistency whom) throws InterruptedException {
     Set<String> lines = ledger.lines();
     return ask(new Replicator.Update<>(

@@ -16,6 +16,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.security.Security;
 import io.troupe.actors.stream.StreamSettings;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumePolicy;
@@ -24,6 +25,7 @@ import io.troupe.fuse.FuseSettings;
 import io.troupe.gateway.client.Consistency;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.fs.VolumeFileSystem;
+import io.troupe.gateway.gate.Gate;
 import io.troupe.gateway.relay.DirectRequests;
 import io.troupe.gateway.relay.GatewayActor;
 import io.troupe.gateway.relay.RelayCommand;
@@ -44,6 +46,8 @@ import io.troupe.sharding.Registry;
 import io.troupe.sharding.directory.DirectoryStore;
 import io.troupe.sharding.group.Groups;
 import io.troupe.sharding.link.RequestServer;
+import io.troupe.sharding.security.Signer;
+import io.troupe.sharding.security.Signpost;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -275,10 +279,15 @@ public final class NodeRuntime implements AutoCloseable {
     }
     mrc.ifPresent(m -> m.started(all, groups));
     osd.ifPresent(o -> o.started(all, groups, StreamSettings.of(system)));
+    Signer signer = Signer.start(system, data.node());
     osd.ifPresent(
         o ->
             endpoint.set(
-                o.serve(all, StreamSettings.of(system), config.getString("troupe.node.host"))));
+                o.serve(
+                    all,
+                    StreamSettings.of(system),
+                    config.getString("troupe.node.host"),
+                    signer::secret)));
     RangeCopier copier = new RangeCopier(system, all);
     osd.ifPresent(o -> o.copiesBy(copier::copy));
     Optional<TroupeClient> client = Optional.empty();
@@ -288,10 +297,20 @@ public final class NodeRuntime implements AutoCloseable {
             GatewayActor.create(all),
             GatewayActor.NAME,
             DispatcherSelector.fromConfig("troupe.dispatchers.metadata"));
-    Optional<RequestServer> requests = DirectRequests.serve(system, data.node(), all, gateway);
+    Security security = keys.security();
+    Optional<RequestServer> requests =
+        DirectRequests.serve(
+            system,
+            data.node(),
+            all,
+            gateway,
+            security.key().map(key -> Gate.start(system, all, signer)));
     requests.ifPresent(
         r -> {
           requestPort.set(r.port());
+          security
+              .key()
+              .ifPresent(key -> security.tellGuests(new Signpost(data.node(), r.port()).encode()));
           system.getWhenTerminated().thenRun(r::close); // also where this start fails
         });
     if (options.roles().contains(Role.GATEWAY)) {

@@ -7,6 +7,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.FormerOsd;
 import io.troupe.actors.replica.MoveStatus;
 import io.troupe.actors.replica.Synced;
+import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.Tail;
 import io.troupe.osd.move.MoveCore;
 import io.troupe.osd.move.Question;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Moving implements MoveCore.Surroundings {
   /** Views of clients are less: what has one of these is a copy that another OSD sends. */
-  private static final int COPIES = 1 << 30;
+  private static final int COPIES = ObjectRequest.COPIES;
 
   /** A commit that the move needs. */
   sealed interface Wish {

@@ -158,6 +158,9 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
         .onCommand(
             DirectoryCommand.ChangeDurability.class,
             (state, c) -> note(state.changed(c.volume(), c.durability()), c.replyTo()))
+        .onCommand(
+            DirectoryCommand.ChangeFeature.class,
+            (state, c) -> note(state.changed(c.volume(), c.feature(), c.isOn()), c.replyTo()))
         .onCommand(DirectoryCommand.MakeSets.class, this::makeSets)
         .onCommand(DirectoryCommand.ChangePartition.class, this::change)
         .onCommand(DirectoryCommand.ReportPartitions.class, this::reported)

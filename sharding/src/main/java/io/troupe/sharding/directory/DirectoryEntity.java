@@ -118,6 +118,7 @@ public final class DirectoryEntity {
       case DirectoryCommand.MakeSets c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
       case DirectoryCommand.ChangeDurability c ->
           c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
+      case DirectoryCommand.ChangeFeature c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
       case DirectoryCommand.ReportPartitions c -> {}
       case DirectoryCommand.Heartbeat c -> {}
       case DirectoryCommand.GetNews c -> {}

@@ -12,6 +12,8 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.serialization.Added;
 import io.troupe.actors.serialization.KryoSerializable;
 import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.pekko.Essential;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -20,6 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
@@ -122,19 +125,31 @@ public record DirectoryState(
 
   /** With another durability of a volume; empty where it has that one. */
   Result<Optional<DirectoryState>> changed(String name, MetadataDurability durability) {
+    return changed(
+        name, Protocol.DURABILITY, "to change the durability", policy -> policy.with(durability));
+  }
+
+  /** The same of a feature. */
+  Result<Optional<DirectoryState>> changed(String name, VolumeFeature feature, boolean isOn) {
+    return changed(name, Protocol.GRANTS, "that", policy -> policy.with(feature, isOn));
+  }
+
+  private Result<Optional<DirectoryState>> changed(
+      String name, int needed, String what, UnaryOperator<VolumePolicy> change) {
     Optional<VolumeRecord> found = volume(name).filter(v -> v.state() == VolumeRecord.State.ACTIVE);
     if (found.isEmpty()) {
       return Result.failed(Errno.ENOENT, "no volume " + name);
     }
-    if (protocol < Protocol.DURABILITY) {
+    if (protocol < needed) {
       return Result.failed(
           Errno.EAGAIN,
-          "to change the durability needs a newer version of Troupe than some of the registered nodes run");
+          what + " needs a newer version of Troupe than some of the registered nodes run");
     }
     return Result.ok(
         found
-            .filter(v -> !v.policy().durability().equals(Optional.of(durability)))
-            .map(v -> with(v.with(v.policy().with(durability)))));
+            .map(v -> v.with(change.apply(v.policy())))
+            .filter(v -> !v.equals(found.get()))
+            .map(this::with));
   }
 
   DirectoryState without(VolumeRecord volume) {

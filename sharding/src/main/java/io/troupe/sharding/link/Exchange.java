@@ -1,6 +1,7 @@
 package io.troupe.sharding.link;
 
 import io.troupe.actors.carry.CarryingThread;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Wire;
 import java.io.IOException;
 import java.net.StandardSocketOptions;
@@ -10,6 +11,7 @@ import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.nio.channels.SocketChannel;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -74,6 +76,10 @@ final class Exchange implements AutoCloseable {
     this.ended = ended;
     this.thread = new CarryingThread(this::run, name, false);
     this.thread.setDaemon(true);
+  }
+
+  Optional<Bearer> guest() {
+    return writer.wire().guest();
   }
 
   void start() {

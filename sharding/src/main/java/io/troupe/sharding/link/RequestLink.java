@@ -17,11 +17,15 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
 
 /** A client's connection to a {@link RequestServer}. Thread-safe. */
 public final class RequestLink implements AutoCloseable {
   /** The number of what only asks whether the node is there; requests have others. */
   static final long PING = 0;
+
+  /** That of what a node tells a guest by itself. */
+  static final long UNASKED = -1;
 
   private static final int CONNECT_MILLIS = 2_000;
 
@@ -35,6 +39,7 @@ public final class RequestLink implements AutoCloseable {
   private final CompletableFuture<Boolean> greeted = new CompletableFuture<>();
   private final AtomicLong numbers = new AtomicLong();
   private final Map<Long, CompletableFuture<byte[]>> unanswered = new ConcurrentHashMap<>();
+  private volatile Consumer<byte[]> unasked = news -> {};
   private volatile boolean over;
   private volatile long heardAt = System.nanoTime();
   private volatile long askedAt = heardAt;
@@ -106,6 +111,10 @@ public final class RequestLink implements AutoCloseable {
       return;
     }
     long number = ByteBuffer.wrap(message).getLong();
+    if (number == UNASKED) {
+      unasked.accept(Arrays.copyOfRange(message, Long.BYTES, message.length));
+      return;
+    }
     if (number != PING) {
       heardAt = System.nanoTime();
     }
@@ -113,6 +122,11 @@ public final class RequestLink implements AutoCloseable {
     if (asked != null) {
       asked.complete(Arrays.copyOfRange(message, Long.BYTES, message.length));
     }
+  }
+
+  /** Who gets what the node tells by itself, on the thread that reads; before the first request. */
+  public void listen(Consumer<byte[]> listener) {
+    unasked = listener;
   }
 
   /**

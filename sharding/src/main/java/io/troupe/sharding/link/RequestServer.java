@@ -1,12 +1,14 @@
 package io.troupe.sharding.link;
 
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Security;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Optional;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
@@ -17,8 +19,8 @@ import java.util.function.Consumer;
  * woken. Thread-safe.
  */
 public final class RequestServer implements AutoCloseable {
-  /** Each has a thread. Others go by the cluster's connections. */
-  private static final int MAX_CLIENTS = 512;
+  /** Each has a thread. Others go by the cluster's connections; guests wait. */
+  private static final int MAX_CLIENTS = 2_048;
 
   /** Carries requests out. */
   public interface Handler {
@@ -29,6 +31,15 @@ public final class RequestServer implements AutoCloseable {
      * @param answer to be called once, or never, from any thread
      */
     void handle(byte[] request, Duration limit, Consumer<byte[]> answer);
+
+    /**
+     * Who takes the requests of a guest's connection instead; none are taken unless this says so.
+     *
+     * @param tell sends what the guest has not asked for
+     */
+    default Optional<Handler> ofGuest(Bearer guest, Consumer<byte[]> tell) {
+      return Optional.empty();
+    }
   }
 
   private final Listener listener;
@@ -83,7 +94,7 @@ public final class RequestServer implements AutoCloseable {
   private static final class Client implements Listener.Taken {
     private final Exchange exchange;
     private final byte[] greeting;
-    private final Handler handler;
+    private volatile Handler handler;
     private volatile boolean greeted;
 
     Client(
@@ -100,7 +111,7 @@ public final class RequestServer implements AutoCloseable {
       this.exchange =
           new Exchange(
               channel,
-              security::accepting,
+              security::acceptingGuests,
               maxMessageBytes,
               "requests",
               this::received,
@@ -126,12 +137,23 @@ public final class RequestServer implements AutoCloseable {
             Arrays.copyOfRange(message, request.position(), message.length),
             limit,
             answer -> exchange.send(Frames.of(number, answer)));
-      } else if (Arrays.equals(message, greeting)) {
+      } else if (Arrays.equals(message, greeting) && findHandler()) {
         greeted = true;
         exchange.send(Frames.of(greeting));
       } else {
         exchange.close();
       }
+    }
+
+    private boolean findHandler() {
+      Optional<Bearer> guest = exchange.guest();
+      Optional<Handler> found =
+          guest.isEmpty()
+              ? Optional.of(handler)
+              : handler.ofGuest(
+                  guest.get(), news -> exchange.send(Frames.of(RequestLink.UNASKED, news)));
+      found.ifPresent(h -> handler = h);
+      return found.isPresent();
     }
 
     @Override

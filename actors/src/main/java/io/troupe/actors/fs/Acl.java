@@ -1,11 +1,12 @@
-package io.troupe.mrc.namespace;
+package io.troupe.actors.fs;
 
-import io.troupe.actors.fs.Name;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntPredicate;
+import java.util.function.IntUnaryOperator;
 
 /**
  * An access control list, see acl(5); the value of two extended attributes, little endian, as the
@@ -17,12 +18,12 @@ import java.util.Optional;
  *
  * <p>That of an inode has the same permissions as its mode: whoever changes one changes the other.
  */
-record Acl(List<Entry> entries) {
+public record Acl(List<Entry> entries) {
   /** Who may do what to an inode. */
-  static final Name ACCESS = Name.of("system.posix_acl_access");
+  public static final Name ACCESS = Name.of("system.posix_acl_access");
 
   /** What new inodes in a directory begin with. */
-  static final Name DEFAULT = Name.of("system.posix_acl_default");
+  public static final Name DEFAULT = Name.of("system.posix_acl_default");
 
   private static final int VERSION = 2;
   private static final int VERSION_BYTES = 4;
@@ -49,25 +50,25 @@ record Acl(List<Entry> entries) {
    *
    * @param id of a user or group that is named; else of no meaning
    */
-  record Entry(int tag, int permissions, int id) {
+  public record Entry(int tag, int permissions, int id) {
     private Entry with(int other) {
       return new Entry(tag, other & RWX, id);
     }
   }
 
   /** A list and the mode that goes with it; no list where the mode says all. */
-  record Made(Optional<Acl> acl, int mode) {}
+  public record Made(Optional<Acl> acl, int mode) {}
 
-  Acl {
+  public Acl {
     entries = List.copyOf(entries);
   }
 
-  static boolean isName(Name name) {
+  public static boolean isName(Name name) {
     return name.equals(ACCESS) || name.equals(DEFAULT);
   }
 
   /** Empty for what is none. */
-  static Optional<Acl> decode(byte[] value) {
+  public static Optional<Acl> decode(byte[] value) {
     ByteBuffer in = ByteBuffer.wrap(value).order(ByteOrder.LITTLE_ENDIAN);
     if (value.length < VERSION_BYTES
         || (value.length - VERSION_BYTES) % ENTRY_BYTES != 0
@@ -83,7 +84,7 @@ record Acl(List<Entry> entries) {
     return Optional.of(new Acl(entries)).filter(Acl::isValid);
   }
 
-  byte[] encode() {
+  public byte[] encode() {
     ByteBuffer out =
         ByteBuffer.allocate(VERSION_BYTES + entries.size() * ENTRY_BYTES)
             .order(ByteOrder.LITTLE_ENDIAN)
@@ -130,7 +131,7 @@ record Acl(List<Entry> entries) {
   }
 
   /** With the permissions of a mode. */
-  Acl withMode(int mode) {
+  public Acl withMode(int mode) {
     return changed(mode, 0);
   }
 
@@ -150,12 +151,12 @@ record Acl(List<Entry> entries) {
   }
 
   /** What a new inode in a directory with this default begins with, made with that mode. */
-  Made ofNew(int mode) {
+  public Made ofNew(int mode) {
     return changed(mode, RWX).made(mode);
   }
 
   /** This list of an inode, whose mode says the same. */
-  Made made(int mode) {
+  public Made made(int mode) {
     int ofGroup = tagOfGroupBits();
     int bits = 0;
     for (Entry e : entries) {
@@ -167,5 +168,42 @@ record Acl(List<Entry> entries) {
                   : e.tag() == OTHERS ? e.permissions() & OTHER_BITS : 0;
     }
     return new Made(hasMask() ? Optional.of(this) : Optional.empty(), (mode & ~ALL_BITS) | bits);
+  }
+
+  /**
+   * Whether it gives all these permissions to one of some users or groups, beside the owner and
+   * others.
+   *
+   * @param group that of the inode
+   */
+  public boolean grants(int permissions, IntPredicate users, IntPredicate groups, int group) {
+    int mask =
+        entries.stream()
+            .filter(e -> e.tag() == MASK)
+            .mapToInt(Entry::permissions)
+            .findAny()
+            .orElse(RWX);
+    return entries.stream()
+        .filter(e -> (e.permissions() & mask & permissions) == permissions)
+        .anyMatch(
+            e ->
+                (e.tag() == USER && users.test(e.id()))
+                    || (e.tag() == GROUP && groups.test(group))
+                    || (e.tag() == OTHER_GROUP && groups.test(e.id())));
+  }
+
+  /** With other numbers for those that it names. */
+  public Acl renumbered(IntUnaryOperator users, IntUnaryOperator groups) {
+    return new Acl(
+        entries.stream()
+            .map(
+                e ->
+                    e.tag() == USER || e.tag() == OTHER_GROUP
+                        ? new Entry(
+                            e.tag(),
+                            e.permissions(),
+                            (e.tag() == USER ? users : groups).applyAsInt(e.id()))
+                        : e)
+            .toList());
   }
 }

@@ -1,0 +1,121 @@
+package io.troupe.actors.access;
+
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.VolumeId;
+import java.nio.ByteBuffer;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.stream.Stream;
+import javax.crypto.Mac;
+import javax.crypto.spec.SecretKeySpec;
+
+/**
+ * An MRC's word that the bearer of one key may read or write one file. Big endian:
+ *
+ * <pre>
+ *   | format u8 | signer uuid | its key's number i64 | bearer uuid | volume uuid | inode i64 |
+ *   | rights u8 | view i32 | until, ms i64 | OSDs u16 | each a uuid | HMAC-SHA-256 of all before |
+ * </pre>
+ *
+ * @param bearer the id of the client's key
+ * @param rights {@link Rights#READ}, {@link Rights#WRITE} or both
+ * @param osds where the content lies in that view
+ */
+public record Capability(
+    NodeId signer,
+    long keyNumber,
+    UUID bearer,
+    FileId file,
+    int rights,
+    int view,
+    Instant until,
+    List<OsdId> osds) {
+  /** With the seconds in which a gate remembers ways, less than a minute. */
+  public static final Duration VALIDITY = Duration.ofSeconds(50);
+
+  private static final byte FORMAT = 1;
+  private static final String HMAC = "HmacSHA256";
+  private static final int SIGNATURE_BYTES = 32;
+  private static final int UUID_BYTES = 16;
+  private static final int FIXED_BYTES =
+      1 + 3 * UUID_BYTES + 3 * Long.BYTES + 1 + Integer.BYTES + Short.BYTES;
+
+  public Capability {
+    osds = List.copyOf(osds);
+  }
+
+  public boolean allows(int wanted) {
+    return (rights & wanted) == wanted;
+  }
+
+  /** As it is handed to the client. */
+  public byte[] signed(byte[] secret) {
+    ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES + osds.size() * UUID_BYTES + SIGNATURE_BYTES);
+    put(out.put(FORMAT), signer.uuid()).putLong(keyNumber);
+    put(put(out, bearer), file.volume().uuid()).putLong(file.inode());
+    out.put((byte) rights).putInt(view).putLong(until.toEpochMilli()).putShort((short) osds.size());
+    osds.forEach(osd -> put(out, osd.uuid()));
+    return out.put(signature(out.array(), secret)).array();
+  }
+
+  private static ByteBuffer put(ByteBuffer out, UUID uuid) {
+    return out.putLong(uuid.getMostSignificantBits()).putLong(uuid.getLeastSignificantBits());
+  }
+
+  /** What it says, whoever has signed it; empty for what is none. */
+  public static Optional<Capability> read(byte[] signed) {
+    ByteBuffer in = ByteBuffer.wrap(signed);
+    if (signed.length < FIXED_BYTES || in.get() != FORMAT) {
+      return Optional.empty();
+    }
+    int osds = Short.toUnsignedInt(in.getShort(FIXED_BYTES - Short.BYTES));
+    if (signed.length != FIXED_BYTES + osds * UUID_BYTES + SIGNATURE_BYTES) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Capability(
+            new NodeId(uuid(in)),
+            in.getLong(),
+            uuid(in),
+            new FileId(new VolumeId(uuid(in)), in.getLong()),
+            in.get(),
+            in.getInt(),
+            Instant.ofEpochMilli(in.getLong()),
+            osds(in)));
+  }
+
+  private static List<OsdId> osds(ByteBuffer in) {
+    int count = Short.toUnsignedInt(in.getShort());
+    return Stream.generate(() -> new OsdId(uuid(in))).limit(count).toList();
+  }
+
+  private static UUID uuid(ByteBuffer in) {
+    return new UUID(in.getLong(), in.getLong());
+  }
+
+  /** Of what could be {@linkplain #read read}. */
+  public static boolean isSignedWith(byte[] signed, byte[] secret) {
+    return MessageDigest.isEqual(
+        signature(signed, secret),
+        Arrays.copyOfRange(signed, signed.length - SIGNATURE_BYTES, signed.length));
+  }
+
+  private static byte[] signature(byte[] signed, byte[] secret) {
+    try {
+      Mac mac = Mac.getInstance(HMAC);
+      mac.init(new SecretKeySpec(secret, HMAC));
+      mac.update(signed, 0, signed.length - SIGNATURE_BYTES);
+      return mac.doFinal();
+    } catch (GeneralSecurityException e) {
+      throw new IllegalStateException("this JDK has no " + HMAC, e);
+    }
+  }
+}

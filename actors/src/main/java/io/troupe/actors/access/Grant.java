@@ -1,0 +1,105 @@
+package io.troupe.actors.access;
+
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.VolumeId;
+import java.net.URLDecoder;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * What a client's key allows. It stands in the certificate, as words:
+ *
+ * <pre>
+ *   rw|ro [volume:UUID:ROOT:LABEL] [users:MAP groups:MAP] [login]
+ * </pre>
+ *
+ * @param place empty for all volumes
+ * @param users empty where the client may act as anybody
+ * @param isLogin it was given for a proof that may count no more tomorrow, and is not renewed
+ */
+public record Grant(boolean writes, Optional<Place> place, Optional<Users> users, boolean isLogin) {
+  /** Everything that clients and verbs do. */
+  public static final Grant ALL = new Grant(true, Optional.empty(), Optional.empty(), false);
+
+  private static final Pattern WORDS =
+      Pattern.compile(
+          "(rw|ro)(?: volume:([0-9a-f-]{36}):(-?[0-9]{1,19}):([A-Za-z0-9%*._-]*))?(?: users:([0-9:/-]+) groups:([0-9:/-]+))?( login)?");
+
+  /**
+   * A volume, or a tree in it.
+   *
+   * @param root the client sees this directory as the root
+   * @param label what both were called then, for people
+   */
+  public record Place(VolumeId volume, long root, String label) {}
+
+  /** As whom the client may act. */
+  public record Users(IdMap uids, IdMap gids) {}
+
+  /** Whether MRCs and OSDs have to look at each file. */
+  public boolean isLimited() {
+    return !writes || place.isPresent() || users.isPresent();
+  }
+
+  public boolean has(VolumeId volume) {
+    return place.map(p -> p.volume().equals(volume)).orElse(true);
+  }
+
+  /** What the client sees as the root of a volume. */
+  public long root() {
+    return place.map(Place::root).orElse(FileId.ROOT_INODE);
+  }
+
+  public String words() {
+    return (writes ? "rw" : "ro")
+        + place
+            .map(
+                p ->
+                    " volume:"
+                        + p.volume()
+                        + ":"
+                        + p.root()
+                        + ":"
+                        + URLEncoder.encode(p.label(), StandardCharsets.UTF_8).replace("+", "%20"))
+            .orElse("")
+        + users.map(u -> " users:" + u.uids() + " groups:" + u.gids()).orElse("")
+        + (isLogin ? " login" : "");
+  }
+
+  /** Throws {@link IllegalArgumentException} for others than {@link #words}. */
+  public static Grant parse(String words) {
+    Matcher m = WORDS.matcher(words);
+    if (!m.matches()) {
+      throw new IllegalArgumentException("rights that this version does not know");
+    }
+    return new Grant(
+        m.group(1).equals("rw"),
+        Optional.ofNullable(m.group(2))
+            .map(
+                id ->
+                    new Place(
+                        VolumeId.of(id),
+                        Long.parseLong(m.group(3)),
+                        URLDecoder.decode(m.group(4), StandardCharsets.UTF_8))),
+        Optional.ofNullable(m.group(5))
+            .map(uids -> new Users(IdMap.parse(uids), IdMap.parse(m.group(6)))),
+        m.group(7) != null);
+  }
+
+  /** For people. */
+  @Override
+  public String toString() {
+    return place.map(Place::label).orElse("all volumes")
+        + (writes ? ", rw" : ", ro")
+        + users
+            .map(
+                u ->
+                    u.uids().equals(IdMap.WITHOUT_ROOT)
+                        ? ", without root"
+                        : ", users " + u.uids().toString().replace('/', ',').replace(':', '='))
+            .orElse("");
+  }
+}

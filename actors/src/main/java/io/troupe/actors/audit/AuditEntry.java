@@ -1,0 +1,162 @@
+package io.troupe.actors.audit;
+
+import io.troupe.actors.access.Rights;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.CreatedFile;
+import io.troupe.actors.volume.Requester;
+import io.troupe.actors.volume.VolumeCommand;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Who did what to which file, or tried to.
+ *
+ * @param at by the clock of the MRC
+ * @param detail what else the action was given, for people
+ * @param errno 0 where it was done; {@link #BEGUN} where it concerns several partitions, and
+ *     another entry follows
+ */
+public record AuditEntry(
+    FileTime at,
+    Requester by,
+    Action action,
+    Target target,
+    Optional<Target> to,
+    String detail,
+    int errno) {
+  public static final int BEGUN = -1;
+
+  /** The place in this list is stored. */
+  public enum Action {
+    OPEN,
+    WRITE,
+    CREATE,
+    MKDIR,
+    SYMLINK,
+    LINK,
+    UNLINK,
+    RMDIR,
+    RENAME,
+    TRUNCATE,
+    SETATTR,
+    SETXATTR,
+    REMOVEXATTR
+  }
+
+  /**
+   * An inode, or a name in a directory.
+   *
+   * @param name {@link Name#NONE} for the inode itself
+   */
+  public record Target(long inode, Name name) {
+    public static Target of(long inode) {
+      return new Target(inode, Name.NONE);
+    }
+  }
+
+  /** That somebody opens a file, or gets a capability for it. */
+  public static AuditEntry ofUse(Requester by, long inode, int rights) {
+    String how =
+        ((rights & Rights.READ) == 0 ? "" : "r") + ((rights & Rights.WRITE) == 0 ? "" : "w");
+    return of(by, Action.OPEN, Target.of(inode), how);
+  }
+
+  /** Of what clients ask a partition for; empty for what is not worth an entry. */
+  public static Optional<AuditEntry> of(Requester by, VolumeCommand.Repeatable command) {
+    return switch (command) {
+      case VolumeCommand.Durable c -> of(by, c.change());
+      case VolumeCommand.CreateFile c -> named(by, Action.CREATE, c.parent(), c.name());
+      case VolumeCommand.MakeNode c -> named(by, Action.CREATE, c.parent(), c.name());
+      case VolumeCommand.MakeDirectory c -> named(by, Action.MKDIR, c.parent(), c.name());
+      case VolumeCommand.MakeSymlink c -> named(by, Action.SYMLINK, c.parent(), c.name());
+      case VolumeCommand.Unlink c -> named(by, Action.UNLINK, c.parent(), c.name());
+      case VolumeCommand.RemoveDirectory c -> named(by, Action.RMDIR, c.parent(), c.name());
+      case VolumeCommand.Link c ->
+          between(by, Action.LINK, Target.of(c.inode()), new Target(c.newParent(), c.newName()));
+      case VolumeCommand.Rename c ->
+          between(
+              by,
+              Action.RENAME,
+              new Target(c.parent(), c.name()),
+              new Target(c.newParent(), c.newName()));
+      case VolumeCommand.SetAttributes c ->
+          Optional.of(c.change())
+              .filter(change -> !change.isOfReader())
+              .map(change -> of(by, Action.SETATTR, Target.of(c.inode()), describe(change)));
+      case VolumeCommand.ReportSize c ->
+          about(by, Action.WRITE, c.inode(), "size=" + c.sizeBytes());
+      case VolumeCommand.BeginTruncate c ->
+          about(by, Action.TRUNCATE, c.inode(), "size=" + c.sizeBytes());
+      case VolumeCommand.SetXattr c -> about(by, Action.SETXATTR, c.inode(), c.name().toString());
+      case VolumeCommand.RemoveXattr c ->
+          about(by, Action.REMOVEXATTR, c.inode(), c.name().toString());
+      case VolumeCommand.OpenFile _, VolumeCommand.HandOver _, VolumeCommand.Retire _ ->
+          Optional.empty();
+    };
+  }
+
+  /** One that is done; the MRC tells the time. */
+  public static AuditEntry of(Requester by, Action action, Target target, String detail) {
+    return new AuditEntry(FileTime.EPOCH, by, action, target, Optional.empty(), detail, 0);
+  }
+
+  private static Optional<AuditEntry> named(
+      Requester by, Action action, long directory, Name name) {
+    return Optional.of(of(by, action, new Target(directory, name), ""));
+  }
+
+  private static Optional<AuditEntry> about(
+      Requester by, Action action, long inode, String detail) {
+    return Optional.of(of(by, action, Target.of(inode), detail));
+  }
+
+  private static Optional<AuditEntry> between(Requester by, Action action, Target from, Target to) {
+    return Optional.of(new AuditEntry(FileTime.EPOCH, by, action, from, Optional.of(to), "", 0));
+  }
+
+  private static String describe(AttributeChange change) {
+    List<String> words = new ArrayList<>();
+    change.mode().ifPresent(mode -> words.add("mode=%04o".formatted(mode)));
+    change.uid().ifPresent(uid -> words.add("uid=" + Integer.toUnsignedString(uid)));
+    change.gid().ifPresent(gid -> words.add("gid=" + Integer.toUnsignedString(gid)));
+    if (change.atime().isPresent() || change.mtime().isPresent()) {
+      words.add("times");
+    }
+    return String.join(" ", words);
+  }
+
+  public AuditEntry at(FileTime time) {
+    return new AuditEntry(time, by, action, target, to, detail, errno);
+  }
+
+  public AuditEntry endedWith(int number) {
+    return new AuditEntry(at, by, action, target, to, detail, number);
+  }
+
+  /** With what it came to; what was made is its second target. */
+  public AuditEntry endedWith(Result<?> result) {
+    return switch (result) {
+      case Result.Failed<?> f -> endedWith(f.errno().code());
+      case Result.Ok<?>(CreatedFile made) -> made(made.file().attributes().inode());
+      case Result.Ok<?>(Attributes made) -> made(made.inode());
+      case Result.Ok<?>(Long inode) -> made(inode);
+      case Result.Ok<?> done -> this;
+    };
+  }
+
+  /** Whether it gives a new inode its name. */
+  public boolean makes() {
+    return action == Action.CREATE || action == Action.MKDIR || action == Action.SYMLINK;
+  }
+
+  private AuditEntry made(long inode) {
+    return makes()
+        ? new AuditEntry(at, by, action, target, Optional.of(Target.of(inode)), detail, errno)
+        : this;
+  }
+}

@@ -1,0 +1,10 @@
+package io.troupe.actors.volume;
+
+import io.troupe.actors.fs.Name;
+
+/**
+ * What a name led to when a change was allowed, which holds for nothing else.
+ *
+ * @param inode 0 for a name that was free
+ */
+public record Sighting(long directory, Name name, long inode) {}

@@ -1,0 +1,80 @@
+package io.troupe.gateway.content;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.quota.Voucher;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.io.Timer;
+import io.troupe.gateway.ports.Mrc;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Asks for vouchers before files of a volume with quotas grow, and returns what is left of them.
+ */
+public record Vouching(BooleanSupplier hasQuotas, Mrc mrc, Timer timer) {
+  /** Others return what they have to spare within two seconds. */
+  private static final Duration PATIENCE = Duration.ofSeconds(4);
+
+  private static final Duration PAUSE = Duration.ofMillis(100);
+
+  /** Whether a write may reach so far without a question. */
+  boolean admits(OpenInode open, int truncateEpoch, long end) {
+    return !hasQuotas.getAsBoolean()
+        || end <= open.content().sizeBytes()
+        || open.voucher().admits(truncateEpoch, end);
+  }
+
+  /** Then {@link #admits} is to be asked again; EDQUOT. */
+  CompletionStage<Result<Done>> extend(OpenInode open, int truncateEpoch, long end) {
+    long until = timer.nanos() + PATIENCE.toNanos();
+    return open.voucher()
+        .extend(
+            truncateEpoch,
+            open.content().sizeBytes(),
+            end,
+            wish -> ask(open.file(), wish, until),
+            timer::nanos);
+  }
+
+  private CompletionStage<Result<Voucher>> ask(FileId file, HeldVoucher.Wish wish, long until) {
+    CompletionStage<Result<Voucher>> asked =
+        mrc.about(file.inode())
+            .ask(
+                file.partition(),
+                r ->
+                    new VolumeCommand.Vouch(
+                        wish.writer(), wish.reachBytes(), wish.spareBytes(), r));
+    return asked.thenCompose(
+        answer -> {
+          if (!(answer instanceof Result.Failed<Voucher> f) || f.errno() != Errno.EBUSY) {
+            return CompletableFuture.completedFuture(answer);
+          }
+          if (timer.nanos() - until > 0) {
+            return CompletableFuture.completedFuture(Result.failed(Errno.EDQUOT, f.detail()));
+          }
+          CompletableFuture<Done> paused = new CompletableFuture<>();
+          timer.after(PAUSE, () -> paused.complete(Done.DONE));
+          return paused.thenCompose(done -> ask(file, wish, until));
+        });
+  }
+
+  /** Called every second or so, and when a file is closed. Nobody waits for it. */
+  public void giveBack(OpenInode open, boolean isClosed) {
+    open.voucher()
+        .giveBack(timer.nanos(), isClosed)
+        .ifPresent(
+            wish -> {
+              CompletionStage<Result<Done>> unused =
+                  mrc.about(open.file().inode())
+                      .ask(
+                          open.file().partition(),
+                          r ->
+                              new VolumeCommand.ReturnVoucher(wish.writer(), wish.reachBytes(), r));
+            });
+  }
+}

@@ -1,0 +1,31 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.directory.DirectoryCommand;
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.gateway.ports.ClusterPort;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/** Switches on and off what a volume does only when it is asked to. */
+public final class Features {
+  private Features() {}
+
+  /** See {@link DirectoryCommand.ChangeFeature}. */
+  public static CompletionStage<Result<Done>> change(
+      ClusterPort cluster, String volume, VolumeFeature feature, boolean isOn) {
+    return cluster.view().protocol() < Protocol.GRANTS
+        ? tooOld()
+        : cluster.askDirectory(r -> new DirectoryCommand.ChangeFeature(volume, feature, isOn, r));
+  }
+
+  /** Nobody would answer. */
+  static <T> CompletionStage<Result<T>> tooOld() {
+    return CompletableFuture.completedFuture(
+        Result.failed(
+            Errno.EOPNOTSUPP, "some of the registered nodes run an earlier version of Troupe"));
+  }
+}

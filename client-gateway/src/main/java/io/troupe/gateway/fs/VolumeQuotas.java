@@ -1,0 +1,183 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.FsException;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.DirectoryEntry;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Amount;
+import io.troupe.actors.quota.Quota;
+import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.ports.Mrc;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+
+/**
+ * The trees and quotas of a volume, for who looks after it. Its methods wait, for minutes in a
+ * large volume, and throw an {@link FsException}; each may be repeated after a failure.
+ */
+public final class VolumeQuotas {
+  /** Clients and MRCs have heard of a feature by then. */
+  private static final Duration HEARD = Duration.ofSeconds(3);
+
+  private static final Duration POLL = Duration.ofMillis(200);
+
+  /** Through a tree in which others move things about all the time. */
+  private static final int MOST_WALKS = 10;
+
+  private final VolumeId volume;
+  private final ClusterPort cluster;
+  private final Mrc mrc;
+  private final InodeFileSystem fs;
+
+  VolumeQuotas(VolumeId volume, ClusterPort cluster, Mrc mrc, InodeFileSystem fs) {
+    this.volume = volume;
+    this.cluster = cluster;
+    this.mrc = mrc;
+    this.fs = fs;
+  }
+
+  private static <T> T await(CompletionStage<Result<T>> stage) {
+    return stage.toCompletableFuture().join().orThrow();
+  }
+
+  private VolumeRecord record() {
+    if (cluster.view().protocol() < Protocol.GRANTS) {
+      await(Features.tooOld());
+    }
+    return cluster
+        .view()
+        .volume(volume)
+        .orElseThrow(() -> new FsException(Errno.ESTALE, "the volume was removed"));
+  }
+
+  /**
+   * Makes a directory a tree, for good: all that is below it counts in it, and nothing is moved or
+   * linked in or out.
+   */
+  public void enclose(long directory) {
+    var unused = record();
+    if (!await(fs.getAttributes(directory)).isDirectory()) {
+      throw new FsException(Errno.ENOTDIR, "only a directory has a quota or a key of its own");
+    }
+    if (directory == FileId.ROOT_INODE) {
+      return;
+    }
+    enclose(directory, 0, List.of(directory));
+    for (int walks = 1; walk(directory) > 0; walks++) {
+      if (walks == MOST_WALKS) {
+        throw new FsException(Errno.EAGAIN, "others move files about in that directory; try again");
+      }
+    }
+  }
+
+  /** How many were not in it. What is made in a directory that is, is so from the start. */
+  private long walk(long tree) {
+    long found = 0;
+    Deque<Long> directories = new ArrayDeque<>(List.of(tree));
+    while (!directories.isEmpty()) {
+      long directory = directories.pop();
+      for (Optional<DirectoryPage> page = page(directory, 0);
+          page.isPresent();
+          page = page.get().last() ? Optional.empty() : page(directory, page.get().next())) {
+        List<Attributes> all =
+            page.get().entries().stream().map(DirectoryEntry::attributes).toList();
+        found +=
+            enclose(
+                tree,
+                directory,
+                all.stream()
+                    .filter(a -> !a.trees().contains(tree))
+                    .map(Attributes::inode)
+                    .toList());
+        all.stream().filter(Attributes::isDirectory).forEach(a -> directories.push(a.inode()));
+      }
+    }
+    return found;
+  }
+
+  /** None of a directory that somebody has removed. */
+  private Optional<DirectoryPage> page(long directory, long after) {
+    Result<DirectoryPage> page =
+        fs.readDirectory(directory, after, VolumeCommand.MAX_ENCLOSED).toCompletableFuture().join();
+    return page instanceof Result.Failed<DirectoryPage> f && f.errno() == Errno.ENOENT
+        ? Optional.empty()
+        : Optional.of(page.orThrow());
+  }
+
+  private long enclose(long tree, long parent, List<Long> inodes) {
+    inodes.stream()
+        .collect(Collectors.groupingBy(inode -> PartitionId.ofInode(volume, inode)))
+        .forEach(
+            (partition, some) ->
+                await(
+                    mrc.<Integer>ask(
+                        partition, r -> new VolumeCommand.Enclose(tree, parent, some, r))));
+    return inodes.size();
+  }
+
+  /**
+   * From when it returns the limit holds, for all that is there. That of a directory makes it a
+   * {@linkplain #enclose tree}.
+   */
+  public void set(Account account, Amount limit) throws InterruptedException {
+    VolumeRecord known = record();
+    if (account.kind() == Account.Kind.DIRECTORY && !limit.isNone()) {
+      enclose(account.id());
+    }
+    if (!known.policy().features().contains(VolumeFeature.QUOTAS)) {
+      if (limit.isNone()) {
+        return;
+      }
+      await(Features.change(cluster, known.name(), VolumeFeature.QUOTAS, true));
+      Thread.sleep(HEARD);
+    }
+    // The first one lends whatever is asked for as long as it has no limit.
+    for (PartitionId partition : known.partitionIds().reversed()) {
+      while (!await(
+          mrc.<Boolean>ask(partition, r -> new VolumeCommand.SetQuota(account, limit, r)))) {
+        Thread.sleep(POLL);
+      }
+    }
+  }
+
+  /** All accounts that have a limit or use anything; none before the volume's first quota. */
+  public List<Quota> list() {
+    Map<Account, Quota> all =
+        new TreeMap<>(Comparator.comparing(Account::kind).thenComparing(Account::id));
+    for (PartitionId partition : record().partitionIds()) {
+      for (List<Quota> page = list(partition, Optional.empty());
+          !page.isEmpty();
+          page = list(partition, Optional.of(page.getLast().account()))) {
+        page.forEach(
+            q ->
+                all.merge(
+                    q.account(),
+                    partition.number() == 0 ? q : new Quota(q.account(), Amount.NONE, q.used()),
+                    Quota::and));
+      }
+    }
+    return all.values().stream().filter(q -> !q.limit().isNone() || !q.used().isNone()).toList();
+  }
+
+  private List<Quota> list(PartitionId partition, Optional<Account> after) {
+    return await(mrc.ask(partition, r -> new VolumeCommand.ListQuotas(after, r)));
+  }
+}

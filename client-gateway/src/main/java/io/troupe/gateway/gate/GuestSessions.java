@@ -1,0 +1,152 @@
+package io.troupe.gateway.gate;
+
+import io.troupe.actors.security.Bearer;
+import io.troupe.actors.serialization.SerializationException;
+import io.troupe.actors.session.SessionEvent;
+import io.troupe.gateway.relay.RelayCommand;
+import io.troupe.gateway.relay.SessionNews;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SequencedMap;
+import java.util.function.Consumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.apache.pekko.actor.InvalidActorNameException;
+import org.apache.pekko.actor.PoisonPill;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.actor.typed.javadsl.Adapter;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+
+/**
+ * Stands in for the sessions of guests, which no node can watch or send to: an actor of the same
+ * name for each, as long as its guest says that it is there. So a guest has to ask the node that
+ * serves. Thread-safe.
+ */
+final class GuestSessions {
+  /**
+   * Seconds; as long as other clients are waited for. Counted in ticks, since a node may stand
+   * still.
+   */
+  private static final int PATIENCE = 10;
+
+  private static final int MOST_OF_A_KEY = 4_096;
+  private static final int MOST_ENDED = 20_000;
+  private static final Pattern ADDRESS =
+      Pattern.compile(".*/(session-[0-9a-f-]{36})(?:#-?[0-9]+)?");
+
+  private static final class StandIn {
+    final String bearer;
+    final ActorRef<Object> actor;
+    volatile Consumer<SessionNews> tell;
+    int silentTicks;
+
+    StandIn(ActorSystem<?> system, String name, String bearer, Consumer<SessionNews> first) {
+      this.bearer = bearer;
+      this.tell = first;
+      this.actor =
+          system.systemActorOf(
+              Behaviors.receiveMessage(
+                  message -> {
+                    if (message instanceof SessionEvent event) {
+                      tell.accept(new SessionNews(name, event));
+                    }
+                    return Behaviors.same();
+                  }),
+              name,
+              Props.empty());
+    }
+  }
+
+  private final ActorSystem<?> system;
+  private final Map<String, StandIn> living = new HashMap<>();
+  private final Map<String, Integer> counts = new HashMap<>();
+
+  /** A guest that comes back is to hear of it, and not to get a new one that knows nothing. */
+  private final SequencedMap<String, ActorRef<?>> ended = new LinkedHashMap<>();
+
+  GuestSessions(ActorSystem<?> system) {
+    this.system = system;
+  }
+
+  /** The actor for what a guest names in a request. */
+  synchronized ActorRef<?> at(String address, Bearer guest, Consumer<SessionNews> tell) {
+    Matcher m = ADDRESS.matcher(address);
+    if (!m.matches()) {
+      throw new SerializationException("an actor that is no session");
+    }
+    String name = m.group(1);
+    ActorRef<?> dead = ended.get(name);
+    if (dead != null) {
+      return dead;
+    }
+    StandIn known = living.computeIfAbsent(name, n -> begin(n, guest, tell));
+    if (!heard(known, guest, tell)) {
+      throw new SerializationException("the session of another client");
+    }
+    return known.actor;
+  }
+
+  private StandIn begin(String name, Bearer guest, Consumer<SessionNews> tell) {
+    if (counts.getOrDefault(guest.id(), 0) >= MOST_OF_A_KEY) {
+      throw new SerializationException("more than " + MOST_OF_A_KEY + " sessions");
+    }
+    try {
+      StandIn fresh = new StandIn(system, name, guest.id(), tell);
+      counts.merge(guest.id(), 1, Integer::sum);
+      return fresh;
+    } catch (InvalidActorNameException e) {
+      throw new SerializationException("the session of another client", e);
+    }
+  }
+
+  private static boolean heard(StandIn session, Bearer guest, Consumer<SessionNews> tell) {
+    boolean isOwn = session.bearer.equals(guest.id());
+    if (isOwn) {
+      session.silentTicks = 0;
+      session.tell = tell;
+    }
+    return isOwn;
+  }
+
+  synchronized boolean hasEnded(ActorRef<?> session) {
+    return ended.containsKey(session.path().name());
+  }
+
+  /** Answers {@link RelayCommand.Stay}. */
+  synchronized List<String> stay(RelayCommand.Stay stay, Bearer guest, Consumer<SessionNews> tell) {
+    stay.sessions().stream()
+        .map(living::get)
+        .filter(Objects::nonNull)
+        .forEach(session -> heard(session, guest, tell));
+    stay.ended().stream()
+        .filter(name -> living.containsKey(name) && living.get(name).bearer.equals(guest.id()))
+        .forEach(this::end);
+    return stay.sessions().stream().filter(ended::containsKey).toList();
+  }
+
+  /** Each second. */
+  synchronized void tick() {
+    living.values().forEach(session -> session.silentTicks++);
+    living.entrySet().stream()
+        .filter(e -> e.getValue().silentTicks > PATIENCE)
+        .map(Map.Entry::getKey)
+        .toList()
+        .forEach(this::end);
+  }
+
+  private void end(String name) {
+    StandIn session = Objects.requireNonNull(living.remove(name));
+    counts.computeIfPresent(session.bearer, (bearer, count) -> count == 1 ? null : count - 1);
+    Adapter.toClassic(session.actor)
+        .tell(PoisonPill.getInstance(), org.apache.pekko.actor.ActorRef.noSender());
+    ended.putLast(name, session.actor);
+    if (ended.size() > MOST_ENDED) {
+      ended.pollFirstEntry();
+    }
+  }
+}

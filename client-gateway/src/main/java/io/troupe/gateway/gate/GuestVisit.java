@@ -1,0 +1,278 @@
+package io.troupe.gateway.gate;
+
+import io.troupe.actors.access.Grant;
+import io.troupe.actors.access.Protection;
+import io.troupe.actors.audit.AuditEntry;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.security.Bearer;
+import io.troupe.actors.security.Causes;
+import io.troupe.actors.security.Security;
+import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.gateway.relay.DirectRequests;
+import io.troupe.gateway.relay.RelayCommand;
+import io.troupe.gateway.relay.SessionNews;
+import io.troupe.sharding.Entities;
+import io.troupe.sharding.Registry;
+import io.troupe.sharding.security.Signer;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/** One connection of a guest: carries out what {@link Vocabulary} and {@link Screening} say. */
+record GuestVisit(
+    Bearer guest,
+    Consumer<SessionNews> tell,
+    Entities entities,
+    Registry registry,
+    Security security,
+    Signer signer,
+    GuestSessions sessions,
+    OpenWays ways)
+    implements DirectRequests.Visit {
+  /** The guest has asked again by then. */
+  private static final Duration LIMIT = Duration.ofSeconds(5);
+
+  private Grant grant() {
+    return guest.grant().orElseThrow();
+  }
+
+  @Override
+  public ActorRef<?> at(String address) {
+    return sessions.at(address, guest, tell);
+  }
+
+  @Override
+  public Object shown(RelayCommand command, Object answer) {
+    return Screening.shown(grant(), command, answer);
+  }
+
+  @Override
+  public void unreadable() {
+    security.refusedRequest(guest + " has sent what is no request of a client");
+  }
+
+  @Override
+  public void take(RelayCommand command, ActorRef<Object> asker) {
+    Optional<PartitionId> partition = partitionOf(command);
+    Optional<String> flaw = flaw(command, partition);
+    if (flaw.isPresent()) {
+      security.refusedRequest(guest + " " + flaw.get());
+      asker.tell(Result.failed(Errno.EACCES, guest + " " + flaw.get()));
+    } else if (!(command instanceof RelayCommand.ToReplica)
+        && partition.filter(p -> !keeps(p)).isPresent()) {
+      entities.askForNewer();
+      asker.tell(
+          Result.failed(Errno.EAGAIN, "this node does not keep partition " + partition.get()));
+    } else if (locksOf(command).filter(sessions::hasEnded).isPresent()) {
+      asker.tell(Result.failed(Errno.EAGAIN, "the session was given up"));
+    } else {
+      carryOut(command, asker);
+    }
+  }
+
+  private static Optional<PartitionId> partitionOf(RelayCommand command) {
+    return switch (command) {
+      case RelayCommand.ToVolume c -> Optional.of(c.partition());
+      case RelayCommand.ToMember c -> Optional.of(c.partition());
+      case RelayCommand.ToFile c -> Optional.of(c.file().partition());
+      case RelayCommand.ToReplica c -> Optional.of(c.file().partition());
+      case RelayCommand.Use c -> Optional.of(c.file().partition());
+      case RelayCommand.ToDirectory _, RelayCommand.Stay _ -> Optional.empty();
+    };
+  }
+
+  /** A lock would go with its session at once, and its owner not know. */
+  private static Optional<ActorRef<SessionEvent>> locksOf(RelayCommand command) {
+    return switch (Vocabulary.innermost(command)) {
+      case VolumeCommand.ClaimLocks c -> Optional.of(c.session());
+      case VolumeCommand.TellLocks c -> Optional.of(c.session());
+      default -> Optional.empty();
+    };
+  }
+
+  private Optional<String> flaw(RelayCommand command, Optional<PartitionId> partition) {
+    return switch (Vocabulary.of(command)) {
+      case NODE -> Optional.of("has sent what only nodes say to each other");
+      case UNLIMITED_GUEST ->
+          grant().isLimited()
+              ? Optional.of(
+                  "has a key for "
+                      + Causes.printable(grant().toString())
+                      + "; that takes one without limits")
+              : Optional.empty();
+      case ANY_GUEST ->
+          partition
+              .filter(p -> !grant().has(p.volume()))
+              .map(p -> "has asked for another volume than that of its key");
+    };
+  }
+
+  private boolean keeps(PartitionId partition) {
+    return registry
+        .view()
+        .partition(partition)
+        .filter(p -> (p.isReplicated() ? p.keepers() : p.members()).contains(registry.self()))
+        .isPresent();
+  }
+
+  private void carryOut(RelayCommand command, ActorRef<Object> asker) {
+    NodeId self = registry.self();
+    switch (command) {
+      case RelayCommand.ToDirectory c -> entities.tell(c.command());
+      case RelayCommand.ToReplica c -> entities.tell(c.osd(), c.file(), c.command());
+      case RelayCommand.Stay c -> asker.tell(Result.ok(sessions.stay(c, guest, tell)));
+      case RelayCommand.ToVolume c -> toVolume(c.partition(), c.command(), asker);
+      case RelayCommand.ToMember c -> toVolume(c.partition(), c.command(), asker);
+      case RelayCommand.ToFile c -> {
+        Screening screening = screening(c.file().partition(), false);
+        pass(
+            screening.screen(c.file().inode(), c.command()),
+            passed -> entities.tell(self, c.file(), passed),
+            c.file().partition(),
+            () -> entryOf(screening, c),
+            asker);
+      }
+      case RelayCommand.Use c -> use(c, asker);
+    }
+  }
+
+  private void toVolume(PartitionId partition, VolumeCommand command, ActorRef<Object> asker) {
+    Screening screening = screening(partition, command instanceof VolumeCommand.Relaxed);
+    Supplier<Optional<AuditEntry>> entry =
+        () ->
+            command instanceof VolumeCommand.Once c
+                ? AuditEntry.of(screening.requester(Screening.uidOf(c.attempt())), c.command())
+                : Optional.empty();
+    pass(
+        screening.screen(command),
+        passed -> entities.tell(registry.self(), partition, passed),
+        partition,
+        entry,
+        asker);
+  }
+
+  private static Optional<AuditEntry> entryOf(Screening screening, RelayCommand.ToFile c) {
+    return c.command() instanceof FileCommand.Truncate t
+        ? Optional.of(
+            AuditEntry.of(
+                screening.requester(Screening.uidOf(t.attempt())),
+                AuditEntry.Action.TRUNCATE,
+                AuditEntry.Target.of(c.file().inode()),
+                "size=" + t.sizeBytes()))
+        : Optional.empty();
+  }
+
+  /** No capability is given of which the audit log does not know. */
+  private void use(RelayCommand.Use use, ActorRef<Object> asker) {
+    PartitionId partition = use.file().partition();
+    Screening screening = screening(partition, false);
+    Supplier<Optional<AuditEntry>> entry =
+        () ->
+            Optional.of(
+                AuditEntry.ofUse(screening.requester(use.uid()), use.file().inode(), use.rights()));
+    pass(
+        Steps.then(
+            screening.screen(use),
+            xlocs -> audit(partition, entry).thenApply(noted -> noted.map(done -> xlocs))),
+        xlocs ->
+            asker.tell(
+                Result.ok(
+                    xlocs
+                        .filter(x -> grant().isLimited())
+                        .map(x -> signer.sign(guest, use.file(), use.rights(), x))
+                        .orElseGet(() -> new byte[0]))),
+        partition,
+        entry,
+        asker);
+  }
+
+  /**
+   * @param entry of the audit log, should it be denied
+   */
+  private <C> void pass(
+      CompletionStage<Result<C>> screened,
+      Consumer<C> passed,
+      PartitionId partition,
+      Supplier<Optional<AuditEntry>> entry,
+      ActorRef<Object> asker) {
+    var unused =
+        screened.whenComplete(
+            (result, failure) -> {
+              if (failure != null) {
+                asker.tell(
+                    Result.failed(Errno.EIO, "the request could not be checked: " + failure));
+              } else if (result instanceof Result.Failed<C> f && isDenial(f.errno())) {
+                var unusedNote =
+                    audit(partition, () -> entry.get().map(e -> e.endedWith(f)))
+                        .thenRun(() -> asker.tell(f));
+              } else if (result instanceof Result.Ok<C>(C command)) {
+                passed.accept(command);
+              } else {
+                asker.tell(result);
+              }
+            });
+  }
+
+  private static boolean isDenial(Errno errno) {
+    return errno == Errno.EACCES || errno == Errno.EPERM || errno == Errno.EROFS;
+  }
+
+  private CompletionStage<Result<Done>> audit(
+      PartitionId partition, Supplier<Optional<AuditEntry>> entry) {
+    return registry
+        .view()
+        .volume(partition.volume())
+        .filter(v -> v.policy().features().contains(VolumeFeature.AUDIT))
+        .flatMap(v -> entry.get())
+        .map(
+            e ->
+                answered(
+                    entities.<Result<Done>>askHere(
+                        partition, r -> new VolumeCommand.Audit(e, r), LIMIT)))
+        .orElse(Steps.ok(Done.DONE));
+  }
+
+  /**
+   * @param isRelaxed this node's own records will do, as they will for the answer
+   */
+  private Screening screening(PartitionId asked, boolean isRelaxed) {
+    return new Screening(
+        new Lookout(
+            guest,
+            asked.volume(),
+            (file, name) -> {
+              Function<ActorRef<Result<Protection>>, VolumeCommand.Read> read =
+                  r -> new VolumeCommand.GetProtection(file.inode(), name, r);
+              if (file.partition().equals(asked)) {
+                return answered(
+                    entities.askHere(
+                        asked,
+                        r ->
+                            isRelaxed
+                                ? new VolumeCommand.Relaxed(
+                                    VolumeCommand.Relaxed.ANY_AGE, read.apply(r))
+                                : read.apply(r),
+                        LIMIT));
+              }
+              return registry.view().partition(file.partition()).isEmpty()
+                  ? Steps.failed(Errno.ENOENT, "")
+                  : answered(entities.ask(file.partition(), read::apply, LIMIT));
+            },
+            ways));
+  }
+
+  private static <T> CompletionStage<Result<T>> answered(CompletionStage<Result<T>> answer) {
+    return answer.exceptionally(e -> Result.failed(Errno.EAGAIN, "an MRC does not answer"));
+  }
+}

@@ -1,0 +1,99 @@
+package io.troupe.gateway.gate;
+
+import io.troupe.actors.access.Grant;
+import io.troupe.actors.access.Protection;
+import io.troupe.actors.access.Rights;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.security.Bearer;
+import io.troupe.actors.volume.VolumeCommand;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Looks at inodes for a guest, and finds those alone that a path could lead it to: their numbers
+ * are easy to guess.
+ */
+record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways) {
+  /** As many as PATH_MAX has room for; more are a circle that moves have shown. */
+  private static final int DEEPEST = 2_048;
+
+  /** See {@link VolumeCommand.GetProtection}. */
+  interface Facts {
+    CompletionStage<Result<Protection>> of(FileId file, Name name);
+  }
+
+  Grant grant() {
+    return guest.grant().orElseThrow();
+  }
+
+  /** Of whichever inode. */
+  CompletionStage<Result<Protection>> any(long inode) {
+    return facts.of(new FileId(volume, inode), Name.NONE);
+  }
+
+  /** EACCES outside of the guest's tree, and behind a directory that it may not search. */
+  CompletionStage<Result<Protection>> find(Identity who, long inode, Name name) {
+    return Steps.then(
+        facts.of(new FileId(volume, inode), name),
+        found -> {
+          if (grant().root() != FileId.ROOT_INODE
+              && !found.attributes().trees().contains(grant().root())) {
+            return Steps.denied(
+                "inode " + inode + " lies outside of " + grant().place().orElseThrow().label());
+          }
+          return who.isRoot()
+              ? Steps.ok(found)
+              : above(who, found, 0).thenApply(way -> way.map(since -> found));
+        });
+  }
+
+  /** Answers since when the way to it is known to be open. */
+  private CompletionStage<Result<Long>> above(Identity who, Protection below, int depth) {
+    long now = ways.now();
+    if (below.attributes().inode() == grant().root()
+        || below.attributes().inode() == FileId.ROOT_INODE
+        || below.parent() == 0) {
+      return Steps.ok(now);
+    }
+    OpenWays.Way way = new OpenWays.Way(guest.id(), who.name(), new FileId(volume, below.parent()));
+    OptionalLong known = ways.since(way);
+    if (known.isPresent()) {
+      return Steps.ok(known.getAsLong());
+    }
+    return any(below.parent())
+        .thenCompose(
+            found -> {
+              if (depth == DEEPEST || found instanceof Result.Failed<Protection>) {
+                return lost(below, found, now);
+              }
+              if (!Permissions.may(who, found.orThrow(), Rights.SEARCH)) {
+                return Steps.denied("directory " + below.parent() + " may not be searched");
+              }
+              return above(who, found.orThrow(), depth + 1)
+                  .thenApply(
+                      since ->
+                          since.map(
+                              at -> {
+                                ways.add(way, at);
+                                return at;
+                              }));
+            });
+  }
+
+  /**
+   * The directory of a file that is open and has no name may be gone; a directory has just been
+   * moved.
+   */
+  private static CompletionStage<Result<Long>> lost(
+      Protection below, Result<Protection> parent, long now) {
+    boolean isGone = parent instanceof Result.Failed<Protection> f && f.errno() == Errno.ENOENT;
+    return isGone && !below.attributes().isDirectory()
+        ? Steps.ok(now)
+        : Steps.failed(
+            Errno.EAGAIN, "the way to inode " + below.attributes().inode() + " is not known now");
+  }
+}

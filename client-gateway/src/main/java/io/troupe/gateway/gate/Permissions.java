@@ -1,0 +1,98 @@
+package io.troupe.gateway.gate;
+
+import io.troupe.actors.access.Protection;
+import io.troupe.actors.access.Rights;
+import io.troupe.actors.fs.Acl;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.volume.AttributeChange;
+
+/**
+ * Who may do what, by POSIX and acl(5). Two things are more lenient than a kernel, since they keep
+ * nobody out who lies: an owner may do what a chmod would allow, and nobody has less than the
+ * others.
+ */
+final class Permissions {
+  private static final int SET_UID = 04000;
+  private static final int SET_GID = 02000;
+  private static final int STICKY = 01000;
+  private static final int GROUP_EXECUTE = 010;
+  private static final Name FILE_CAPABILITIES = Name.of("security.capability");
+
+  private Permissions() {}
+
+  /**
+   * @param wanted bits of {@link Rights}
+   */
+  static boolean may(Identity who, Protection to, int wanted) {
+    Attributes a = to.attributes();
+    if (who.owns(a) || (a.mode() & wanted) == wanted) {
+      return true;
+    }
+    return Acl.decode(to.acl())
+        .map(acl -> acl.grants(wanted, who.users(), who.groups(), a.gid()))
+        .orElse(who.isIn(a.gid()) && (a.mode() >> 3 & wanted) == wanted);
+  }
+
+  /** A program is read to be executed. */
+  static boolean mayOpen(Identity who, Protection to, int rights) {
+    return may(who, to, rights)
+        || (rights == Rights.READ && to.attributes().isRegular() && may(who, to, Rights.SEARCH));
+  }
+
+  /** Others write to it only when it has lost its privileges. */
+  static boolean isPrivilegedFor(Identity who, Attributes a) {
+    return !who.owns(a)
+        && ((a.mode() & SET_UID) != 0
+            || (a.mode() & (SET_GID | GROUP_EXECUTE)) == (SET_GID | GROUP_EXECUTE));
+  }
+
+  /** Whether it may take only its own names out of a directory. */
+  static boolean isStickyFor(Identity who, Attributes directory) {
+    return (directory.mode() & STICKY) != 0 && !who.owns(directory);
+  }
+
+  /** Without set-group-id, of what is no directory and belongs to a group of others. */
+  static int modeFor(Identity who, int mode, int group) {
+    return who.isIn(group) ? mode : mode & ~SET_GID;
+  }
+
+  static boolean mayChange(Identity who, Protection to, AttributeChange change) {
+    Attributes a = to.attributes();
+    if (change.isOfReader()) {
+      return mayOpen(who, to, Rights.READ);
+    }
+    int group = change.gid().orElse(a.gid());
+    if ((change.uid().orElse(a.uid()) != a.uid() && !who.isRoot())
+        || (group != a.gid() && !who.isIn(group))) {
+      return false;
+    }
+    boolean isOfOwner =
+        change.mode().isPresent()
+            || change.uid().isPresent()
+            || change.gid().isPresent()
+            || change.newFileReplicas() != 0;
+    return isOfOwner ? who.owns(a) : may(who, to, Rights.WRITE);
+  }
+
+  static boolean mayReadXattr(Identity who, Protection to, Name name) {
+    return isIn(name, "trusted.")
+        ? who.isRoot()
+        : isIn(name, "system.") || isIn(name, "security.") || may(who, to, Rights.READ);
+  }
+
+  /**
+   * @param removes which a write does to the capabilities of a program
+   */
+  static boolean mayChangeXattr(Identity who, Protection to, Name name, boolean removes) {
+    if (Acl.isName(name)) {
+      return who.owns(to.attributes());
+    }
+    boolean isOfWriters = isIn(name, "user.") || (removes && name.equals(FILE_CAPABILITIES));
+    return isOfWriters ? may(who, to, Rights.WRITE) : who.isRoot();
+  }
+
+  private static boolean isIn(Name name, String space) {
+    return name.toString().startsWith(space);
+  }
+}

@@ -1,0 +1,99 @@
+package io.troupe.gateway.gate;
+
+import io.troupe.actors.access.Grant;
+import io.troupe.actors.access.IdMap;
+import io.troupe.actors.fs.Acl;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.DirectoryEntry;
+import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.CreatedFile;
+import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.actors.volume.FileDescription;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/** Users and groups on their way between a guest and the cluster. */
+record Renumbering(IdMap uids, IdMap gids) {
+  static Optional<Renumbering> of(Grant grant) {
+    return grant.users().map(u -> new Renumbering(u.uids(), u.gids()));
+  }
+
+  // ---- in
+
+  Caller in(Caller c) {
+    boolean isKnown = uids.find(c.uid()).isPresent();
+    return new Caller(
+        uids.toCluster(c.uid()), isKnown ? gids.toCluster(c.gid()) : IdMap.NOBODY, c.masked());
+  }
+
+  /** Empty where it names somebody who is not mapped, but for who is shown as the owner. */
+  Optional<AttributeChange> in(AttributeChange change, Attributes of) {
+    OptionalInt uid = in(uids, change.uid(), of.uid());
+    OptionalInt gid = in(gids, change.gid(), of.gid());
+    if (uid.isPresent() != change.uid().isPresent()
+        || gid.isPresent() != change.gid().isPresent()) {
+      return Optional.empty();
+    }
+    AttributeChange owned = uid.isPresent() ? change.withUid(uid.getAsInt()) : change;
+    return Optional.of(gid.isPresent() ? owned.withGid(gid.getAsInt()) : owned);
+  }
+
+  private static OptionalInt in(IdMap map, OptionalInt wanted, int now) {
+    if (wanted.isEmpty()) {
+      return wanted;
+    }
+    return wanted.getAsInt() == out(map, now) ? OptionalInt.of(now) : map.find(wanted.getAsInt());
+  }
+
+  /** Of an ACL; empty where it names somebody who is not mapped, or is none. */
+  Optional<byte[]> in(byte[] acl) {
+    return Acl.decode(acl)
+        .filter(
+            a ->
+                a.equals(
+                    a.renumbered(
+                        uid -> uids.find(uid).isPresent() ? uid : ~uid,
+                        gid -> gids.find(gid).isPresent() ? gid : ~gid)))
+        .map(a -> a.renumbered(uids::toCluster, gids::toCluster).encode());
+  }
+
+  // ---- out
+
+  /** Root stays root where nobody has that number. */
+  private static int out(IdMap map, int id) {
+    return id == 0 && !map.reaches(0) && map.find(0).isEmpty() ? 0 : map.toClient(id);
+  }
+
+  byte[] outAcl(byte[] acl) {
+    return Acl.decode(acl)
+        .map(a -> a.renumbered(uid -> out(uids, uid), gid -> out(gids, gid)).encode())
+        .orElse(acl);
+  }
+
+  /** Of whatever answer. */
+  Object out(Object value) {
+    return switch (value) {
+      case Attributes a -> out(a);
+      case FileDescription d -> out(d);
+      case CreatedFile c -> new CreatedFile(out(c.file()), c.created());
+      case DirectoryPage p ->
+          new DirectoryPage(
+              p.entries().stream()
+                  .map(e -> new DirectoryEntry(e.name(), e.cookie(), out(e.attributes())))
+                  .toList(),
+              p.parent(),
+              p.last(),
+              p.next());
+      default -> value;
+    };
+  }
+
+  private Attributes out(Attributes a) {
+    return a.withOwner(out(uids, a.uid()), out(gids, a.gid()));
+  }
+
+  private FileDescription out(FileDescription d) {
+    return new FileDescription(out(d.attributes()), d.xlocs(), d.pendingCut(), d.newFileReplicas());
+  }
+}

@@ -1,0 +1,243 @@
+package io.troupe.gateway.gate;
+
+import io.troupe.actors.access.Grant;
+import io.troupe.actors.access.Protection;
+import io.troupe.actors.access.Rights;
+import io.troupe.actors.directory.DirectoryNews;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.fs.Acl;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.volume.Requester;
+import io.troupe.actors.volume.Sighting;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.relay.RelayCommand;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Predicate;
+
+/**
+ * What becomes of a guest's request to one volume, which is in its {@link Vocabulary}: it passes,
+ * perhaps in another form, or is refused. Pure but for what its {@link Lookout} is told.
+ */
+record Screening(Lookout lookout) {
+  private static final Name HERE = Name.of(".");
+
+  private Grant grant() {
+    return lookout.grant();
+  }
+
+  private Identity anybody() {
+    return Identity.of(grant(), OptionalInt.empty());
+  }
+
+  /** Whether each inode of the volume may be read. */
+  private boolean seesAll() {
+    return grant().root() == FileId.ROOT_INODE && anybody().isRoot();
+  }
+
+  /** For the audit log. */
+  Requester requester(OptionalInt uid) {
+    return new Requester(
+        lookout.guest().name(),
+        uid.isEmpty()
+            ? uid
+            : OptionalInt.of(
+                grant()
+                    .users()
+                    .map(u -> u.uids().toCluster(uid.getAsInt()))
+                    .orElse(uid.getAsInt())));
+  }
+
+  static OptionalInt uidOf(Attempt attempt) {
+    return attempt.requester().map(Requester::uid).orElse(OptionalInt.empty());
+  }
+
+  CompletionStage<Result<VolumeCommand>> screen(VolumeCommand command) {
+    return switch (command) {
+      case VolumeCommand.Once c -> once(c.attempt(), c.command());
+      case VolumeCommand.Change _, VolumeCommand.Durable _ ->
+          Steps.failed(Errno.EINVAL, "a guest names its changes");
+      case VolumeCommand.Held c ->
+          Steps.then(read(c.read()), read -> Steps.ok(new VolumeCommand.Held(c.holder(), read)));
+      case VolumeCommand.Relaxed c ->
+          Steps.then(read(c.read()), read -> Steps.ok(new VolumeCommand.Relaxed(c.maxAge(), read)));
+      case VolumeCommand.Read c -> Steps.then(read(c), Steps::ok);
+      case VolumeCommand.Claim c when grant().isLimited() ->
+          Steps.ok(new VolumeCommand.Claim(c.holder(), List.of(), c.replyTo()));
+      case VolumeCommand.Watch c ->
+          seesAll()
+              ? Steps.ok(c)
+              : Steps.denied("changes are watched with a key for the whole volume and all users");
+      case VolumeCommand.OpenFile c -> seen(c.inode(), c, found -> true);
+      case VolumeCommand.ClaimLocks c -> seen(c.inode(), c, this::mayLock);
+      case VolumeCommand.TellLocks c -> seen(c.inode(), c, this::mayLock);
+      case VolumeCommand.FindLock c -> seen(c.inode(), c, this::mayLock);
+      case VolumeCommand.Vouch c ->
+          grant().writes()
+              ? seen(
+                  c.writer().inode(), c, found -> Permissions.may(anybody(), found, Rights.WRITE))
+              : ChangeScreening.readOnly();
+      default -> Steps.ok(command);
+    };
+  }
+
+  private boolean mayLock(Protection file) {
+    return Permissions.may(anybody(), file, Rights.READ)
+        || Permissions.may(anybody(), file, Rights.WRITE);
+  }
+
+  private <C> CompletionStage<Result<C>> seen(long inode, C command, Predicate<Protection> rule) {
+    return seesAll()
+        ? Steps.ok(command)
+        : Steps.then(
+            lookout.find(anybody(), inode, Name.NONE),
+            found -> Steps.okIf(rule.test(found), command, Errno.EACCES));
+  }
+
+  private CompletionStage<Result<VolumeCommand.Read>> read(VolumeCommand.Read read) {
+    return switch (read) {
+      case VolumeCommand.Lookup c -> lookup(c);
+      case VolumeCommand.ReadDirectory c ->
+          seen(c.inode(), c, found -> Permissions.may(anybody(), found, Rights.READ));
+      case VolumeCommand.GetXattr c ->
+          seen(c.inode(), c, found -> Permissions.mayReadXattr(anybody(), found, c.name()));
+      case VolumeCommand.GetAttributes c -> seen(c.inode(), c, found -> true);
+      case VolumeCommand.Describe c -> seen(c.inode(), c, found -> true);
+      case VolumeCommand.ReadLink c -> seen(c.inode(), c, found -> true);
+      case VolumeCommand.ListXattrs c -> seen(c.inode(), c, found -> true);
+      case VolumeCommand.GetQuotas c ->
+          Steps.okIf(
+              seesAll()
+                  || c.accounts().stream()
+                      .allMatch(
+                          a -> a.equals(Account.VOLUME) || a.kind() == Account.Kind.DIRECTORY),
+              c,
+              Errno.EACCES);
+      case VolumeCommand.GetUsage _, VolumeCommand.ListQuotas _, VolumeCommand.ReadAudit _ ->
+          Steps.ok(read);
+      case VolumeCommand.Follow _, VolumeCommand.FollowAll _, VolumeCommand.GetProtection _ ->
+          Steps.denied("");
+    };
+  }
+
+  /**
+   * The root of the guest is its own parent. That a directory is gone is ESTALE, as of the Volume.
+   */
+  private CompletionStage<Result<VolumeCommand.Read>> lookup(VolumeCommand.Lookup c) {
+    VolumeCommand.Read within =
+        c.parent() == grant().root() && c.name().isDots()
+            ? new VolumeCommand.Lookup(c.parent(), HERE, c.replyTo())
+            : c;
+    return seen(
+            c.parent(),
+            within,
+            found ->
+                !found.attributes().isDirectory()
+                    || Permissions.may(anybody(), found, Rights.SEARCH))
+        .thenApply(
+            result ->
+                result instanceof Result.Failed<VolumeCommand.Read> f && f.errno() == Errno.ENOENT
+                    ? Result.failed(Errno.ESTALE, "no directory " + c.parent())
+                    : result);
+  }
+
+  private CompletionStage<Result<VolumeCommand>> once(
+      Attempt attempt, VolumeCommand.Repeatable command) {
+    OptionalInt uid = uidOf(attempt);
+    BiFunction<VolumeCommand.Repeatable, List<Sighting>, CompletionStage<Result<VolumeCommand>>>
+        pass =
+            (passed, seen) ->
+                Steps.ok(new VolumeCommand.Once(attempt.by(requester(uid), seen), passed));
+    if (!grant().isLimited() || (seesAll() && grant().writes() && grant().users().isEmpty())) {
+      return pass.apply(command, List.of());
+    }
+    ChangeScreening changes = new ChangeScreening(lookout, uid);
+    return switch (command) {
+      case VolumeCommand.Change c ->
+          Steps.then(changes.screen(c), p -> pass.apply(p.change(), p.sightings()));
+      case VolumeCommand.Durable c ->
+          Steps.then(
+              changes.screen(c.change()),
+              p -> pass.apply(new VolumeCommand.Durable(p.change()), p.sightings()));
+      case VolumeCommand.OpenFile c ->
+          Steps.then(seen(c.inode(), c, found -> true), open -> pass.apply(open, List.of()));
+      case VolumeCommand.HandOver _, VolumeCommand.BeginTruncate _ -> Steps.denied("");
+    };
+  }
+
+  CompletionStage<Result<FileCommand>> screen(long inode, FileCommand command) {
+    if (!(command instanceof FileCommand.Truncate c)) {
+      return seen(inode, command, found -> true);
+    }
+    FileCommand named =
+        new FileCommand.Truncate(
+            c.attempt().by(requester(uidOf(c.attempt())), List.of()),
+            c.sizeBytes(),
+            c.session(),
+            c.writtenBytes(),
+            c.replyTo());
+    // What is open may have been opened by another user.
+    Identity who = c.session().isPresent() ? anybody() : Identity.of(grant(), uidOf(c.attempt()));
+    return grant().writes()
+        ? Steps.then(
+            lookout.find(who, inode, Name.NONE),
+            found -> Steps.okIf(Permissions.may(who, found, Rights.WRITE), named, Errno.EACCES))
+        : ChangeScreening.readOnly();
+  }
+
+  /** Answers with where the content lies, if a capability is to be given for it. */
+  CompletionStage<Result<Optional<XLocSet>>> screen(RelayCommand.Use use) {
+    boolean writes = (use.rights() & Rights.WRITE) != 0;
+    if (use.rights() == 0 || (use.rights() & ~(Rights.READ | Rights.WRITE)) != 0) {
+      return Steps.failed(Errno.EINVAL, "rights " + use.rights());
+    }
+    if (writes && !grant().writes()) {
+      return ChangeScreening.readOnly();
+    }
+    Identity who = Identity.of(grant(), use.uid());
+    return Steps.then(
+        lookout.find(who, use.file().inode(), Name.NONE),
+        found ->
+            Steps.okIf(
+                Permissions.mayOpen(who, found, use.rights()),
+                found
+                    .xlocs()
+                    .filter(x -> !writes || !Permissions.isPrivilegedFor(who, found.attributes())),
+                Errno.EACCES));
+  }
+
+  /** What the guest gets to see of an answer. */
+  static Object shown(Grant grant, RelayCommand command, Object answer) {
+    if (answer instanceof DirectoryNews n && grant.place().isPresent()) {
+      return new DirectoryNews(
+          n.since(),
+          n.version(),
+          n.services(),
+          n.goneServices(),
+          n.volumes().stream().filter(v -> grant.has(v.id())).toList(),
+          n.goneVolumes(),
+          n.keepers(),
+          n.protocol(),
+          n.sets());
+    }
+    Optional<Renumbering> numbers = Renumbering.of(grant);
+    if (numbers.isEmpty() || !(answer instanceof Result.Ok<?>(Object value))) {
+      return answer;
+    }
+    return Result.ok(
+        value instanceof byte[] acl
+                && Vocabulary.innermost(command) instanceof VolumeCommand.GetXattr c
+                && Acl.isName(c.name())
+            ? numbers.get().outAcl(acl)
+            : numbers.get().out(value));
+  }
+}

@@ -1,0 +1,132 @@
+package io.troupe.gateway.gate;
+
+import io.troupe.actors.directory.DirectoryCommand;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.relay.RelayCommand;
+
+/**
+ * Which messages a client may send at all, and which of them only with a key that has no limits.
+ */
+final class Vocabulary {
+  /** Who may. */
+  enum Speaker {
+    ANY_GUEST,
+    UNLIMITED_GUEST,
+    NODE
+  }
+
+  private Vocabulary() {}
+
+  static Speaker of(RelayCommand command) {
+    return switch (command) {
+      case RelayCommand.ToGate c -> Speaker.ANY_GUEST;
+      case RelayCommand.ToVolume c -> of(c.command());
+      case RelayCommand.ToMember c -> of(c.command());
+      case RelayCommand.ToFile c -> of(c.command());
+      case RelayCommand.ToReplica c ->
+          new OsdId(c.file().volume().uuid()).isSet() ? Speaker.NODE : of(c.command());
+      case RelayCommand.ToDirectory c -> of(c.command());
+    };
+  }
+
+  private static Speaker of(VolumeCommand command) {
+    return switch (command) {
+      case VolumeCommand.Once c -> of(c.command());
+      case VolumeCommand.Durable c -> of(c.change());
+      case VolumeCommand.Held c -> of(c.read());
+      case VolumeCommand.Relaxed c -> of(c.read());
+      case VolumeCommand.Follow _, VolumeCommand.FollowAll _, VolumeCommand.GetProtection _ ->
+          Speaker.NODE;
+      case VolumeCommand.Retire _,
+          VolumeCommand.Reserve _,
+          VolumeCommand.HandOver _,
+          VolumeCommand.Enclose _,
+          VolumeCommand.SetQuota _,
+          VolumeCommand.ListQuotas _,
+          VolumeCommand.ReadAudit _ ->
+          Speaker.UNLIMITED_GUEST;
+      case VolumeCommand.Lookup _,
+          VolumeCommand.GetAttributes _,
+          VolumeCommand.Describe _,
+          VolumeCommand.ReadDirectory _,
+          VolumeCommand.ReadLink _,
+          VolumeCommand.GetXattr _,
+          VolumeCommand.ListXattrs _,
+          VolumeCommand.GetUsage _,
+          VolumeCommand.GetQuotas _,
+          VolumeCommand.Change _,
+          VolumeCommand.RenewTerm _,
+          VolumeCommand.EndTerm _,
+          VolumeCommand.Claim _,
+          VolumeCommand.Watch _,
+          VolumeCommand.OpenFile _,
+          VolumeCommand.CloseFiles _,
+          VolumeCommand.GetIncarnation _,
+          VolumeCommand.Reopen _,
+          VolumeCommand.EndSession _,
+          VolumeCommand.ClaimLocks _,
+          VolumeCommand.TellLocks _,
+          VolumeCommand.FindLock _,
+          VolumeCommand.Sync _,
+          VolumeCommand.Vouch _,
+          VolumeCommand.ReturnVoucher _ ->
+          Speaker.ANY_GUEST;
+      default -> Speaker.NODE;
+    };
+  }
+
+  private static Speaker of(FileCommand command) {
+    return switch (command) {
+      case FileCommand.Truncate _, FileCommand.FinishCut _ -> Speaker.ANY_GUEST;
+      case FileCommand.SetReplicas c -> Speaker.UNLIMITED_GUEST;
+      default -> Speaker.NODE;
+    };
+  }
+
+  private static Speaker of(ReplicaCommand command) {
+    return switch (command) {
+      case ReplicaCommand.Sync _, ReplicaCommand.SyncOf _, ReplicaCommand.Describe _ ->
+          Speaker.ANY_GUEST;
+      case ReplicaCommand.FindExtents c -> c.checks() ? Speaker.UNLIMITED_GUEST : Speaker.ANY_GUEST;
+      case ReplicaCommand.CopyRange c -> Speaker.UNLIMITED_GUEST;
+      default -> Speaker.NODE;
+    };
+  }
+
+  private static Speaker of(DirectoryCommand command) {
+    return switch (command) {
+      case DirectoryCommand.GetNews _, DirectoryCommand.GetKeepers _ -> Speaker.ANY_GUEST;
+      case DirectoryCommand.CreateVolume _,
+          DirectoryCommand.RemoveVolume _,
+          DirectoryCommand.ChangeDurability _,
+          DirectoryCommand.ChangeFeature _,
+          DirectoryCommand.GiveUpNode _,
+          DirectoryCommand.DrainOsd _,
+          DirectoryCommand.ChangePartition _,
+          DirectoryCommand.GetPartitions _,
+          DirectoryCommand.ChangeKeepers _,
+          DirectoryCommand.MakeSets _ ->
+          Speaker.UNLIMITED_GUEST;
+      default -> Speaker.NODE;
+    };
+  }
+
+  /** Without what it is wrapped in. */
+  static Object innermost(Object command) {
+    return switch (command) {
+      case RelayCommand.ToVolume c -> innermost(c.command());
+      case RelayCommand.ToMember c -> innermost(c.command());
+      case RelayCommand.ToFile c -> c.command();
+      case RelayCommand.ToReplica c -> c.command();
+      case RelayCommand.ToDirectory c -> c.command();
+      case VolumeCommand.Once c -> innermost(c.command());
+      case VolumeCommand.Durable c -> c.change();
+      case VolumeCommand.Held c -> c.read();
+      case VolumeCommand.Relaxed c -> c.read();
+      default -> command;
+    };
+  }
+}

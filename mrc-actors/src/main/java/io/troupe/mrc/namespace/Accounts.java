@@ -1,0 +1,226 @@
+package io.troupe.mrc.namespace;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Amount;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.UnaryOperator;
+
+/**
+ * Keeps the {@link Balance}s of a partition in step with its inodes, in the same batch. Those that
+ * were there before the first quota are counted in the order of their numbers, some at a time.
+ */
+public final class Accounts {
+  private final PartitionId partition;
+  private final Overlay overlay;
+  private final QuotaRecords records;
+  private boolean hasLooked;
+  private OptionalLong upTo = OptionalLong.empty();
+  private Optional<Lack> lack = Optional.empty();
+
+  Accounts(PartitionId partition, Overlay overlay) {
+    this.partition = partition;
+    this.overlay = overlay;
+    this.records = new QuotaRecords(partition, overlay);
+  }
+
+  public QuotaRecords records() {
+    return records;
+  }
+
+  private OptionalLong upTo() {
+    if (!hasLooked) {
+      upTo = records.countedUpTo();
+      hasLooked = true;
+    }
+    return upTo;
+  }
+
+  private void countedUpTo(long inode) {
+    overlay.put(Table.QUOTA, records.progressKey(), QuotaRecords.encode(inode));
+    upTo = OptionalLong.of(inode);
+  }
+
+  boolean counts(long inode) {
+    return upTo().isPresent() && Long.compareUnsigned(inode, upTo.getAsLong()) <= 0;
+  }
+
+  /** Counting begins with the first. */
+  public void limit(Account account, Amount limit) {
+    if (upTo().isEmpty()) {
+      countedUpTo(0);
+    }
+    change(account, b -> b.limitedTo(limit));
+  }
+
+  /** Counts so many more of the inodes that were there; whether all are. */
+  public boolean countMore(int most) {
+    if (upTo().orElse(QuotaRecords.ALL_COUNTED) == QuotaRecords.ALL_COUNTED) {
+      return true;
+    }
+    Keys keys = new Keys(partition.volume());
+    List<Attributes> found = new ArrayList<>();
+    byte[] from =
+        upTo.getAsLong() == 0 ? keys.firstOf(partition) : Keys.after(keys.inode(upTo.getAsLong()));
+    overlay.scan(
+        Table.INODE,
+        from,
+        keys.endOf(partition),
+        (key, value) ->
+            found.add(InodeCodec.decode(Keys.inodeIn(key), value).attributes())
+                && found.size() < most);
+    Map<Account, Amount> sums = new LinkedHashMap<>();
+    found.forEach(
+        a -> Account.of(a).forEach(account -> sums.merge(account, amountOf(a), Amount::plus)));
+    sums.forEach((account, sum) -> change(account, b -> b.using(sum, 0)));
+    countedUpTo(found.size() < most ? QuotaRecords.ALL_COUNTED : found.getLast().inode());
+    return found.size() < most;
+  }
+
+  private static Amount amountOf(Attributes a) {
+    return new Amount(a.isRegular() ? a.sizeBytes() : 0, 1);
+  }
+
+  // ---- inodes and vouchers
+
+  /** Of an inode that {@link #counts}. Vouchers end where they are used up, and with a truncate. */
+  void changed(long inode, Optional<Attributes> before, Optional<Attributes> after) {
+    if (before.isPresent() && after.isPresent() && countAlike(before.get(), after.get())) {
+      return;
+    }
+    List<QuotaRecords.Vouched> had =
+        before.filter(Attributes::isRegular).map(a -> records.vouchers(inode)).orElse(List.of());
+    List<QuotaRecords.Vouched> left =
+        had.stream()
+            .filter(
+                v ->
+                    after
+                        .filter(
+                            a ->
+                                a.truncateEpoch() == before.orElseThrow().truncateEpoch()
+                                    && v.reachBytes() > a.sizeBytes())
+                        .isPresent())
+            .toList();
+    before.ifPresent(a -> use(a, Amount.NONE.minus(amountOf(a)), -beyond(a, had)));
+    after.ifPresent(a -> use(a, amountOf(a), beyond(a, left)));
+    if (left.size() < had.size()) {
+      put(inode, left);
+    }
+  }
+
+  private static boolean countAlike(Attributes a, Attributes b) {
+    return a.sizeBytes() == b.sizeBytes()
+        && a.truncateEpoch() == b.truncateEpoch()
+        && a.uid() == b.uid()
+        && a.gid() == b.gid()
+        && a.trees().equals(b.trees());
+  }
+
+  private static long beyond(Attributes file, List<QuotaRecords.Vouched> vouchers) {
+    return vouchers.stream().mapToLong(v -> v.reachBytes() - file.sizeBytes()).max().orElse(0);
+  }
+
+  /** How far room is taken for a file. */
+  long reach(Attributes file) {
+    return file.sizeBytes() + beyond(file, records.vouchers(file.inode()));
+  }
+
+  /** A file that {@link #counts} has these from now on, as far as they reach beyond it. */
+  void vouch(Attributes file, List<QuotaRecords.Vouched> vouchers) {
+    List<QuotaRecords.Vouched> had = records.vouchers(file.inode());
+    List<QuotaRecords.Vouched> now =
+        vouchers.stream().filter(v -> v.reachBytes() > file.sizeBytes()).toList();
+    if (!now.equals(had)) {
+      use(file, Amount.NONE, beyond(file, now) - beyond(file, had));
+      put(file.inode(), now);
+    }
+  }
+
+  private void put(long inode, List<QuotaRecords.Vouched> vouchers) {
+    if (vouchers.isEmpty()) {
+      overlay.delete(Table.QUOTA, records.vouchersKey(inode));
+    } else {
+      overlay.put(Table.QUOTA, records.vouchersKey(inode), QuotaRecords.encode(vouchers));
+    }
+  }
+
+  private void use(Attributes a, Amount more, long moreVouched) {
+    Account.of(a).forEach(account -> change(account, b -> b.using(more, moreVouched)));
+  }
+
+  void change(Account account, UnaryOperator<Balance> change) {
+    Balance before = records.balance(account);
+    Balance after = change.apply(before);
+    if (after.equals(before)) {
+      return;
+    }
+    if (after.equals(Balance.NONE)) {
+      overlay.delete(Table.QUOTA, records.balanceKey(account));
+    } else {
+      overlay.put(Table.QUOTA, records.balanceKey(account), QuotaRecords.encode(after));
+    }
+  }
+
+  void put(Account account, int to, QuotaRecords.Loan loan) {
+    overlay.put(Table.QUOTA, records.loanKey(account, to), QuotaRecords.encode(loan));
+  }
+
+  // ---- whether there is room
+
+  /** The refusal, where one of these has not so much more in this partition. */
+  Optional<Result.Failed<Done>> refusal(List<Account> accounts, Amount wanted) {
+    if (upTo().isEmpty()) {
+      return Optional.empty();
+    }
+    for (Account account : accounts) {
+      Balance b = records.balance(account);
+      Amount missing = b.lack(partition.number() == 0, wanted);
+      if (!missing.isNone()) {
+        lack = Optional.of(new Lack(account, b.taken().plus(wanted).within(missing)));
+        return Optional.of(
+            new Result.Failed<>(
+                Errno.EDQUOT,
+                account + " has used its quota of " + (missing.files() > 0 ? "files" : "bytes")));
+      }
+    }
+    return Optional.empty();
+  }
+
+  /** The same for a file that is to be so long. */
+  Optional<Result.Failed<Done>> refusalToReach(Attributes file, long sizeBytes) {
+    return upTo().isEmpty()
+        ? Optional.empty()
+        : refusal(Account.of(file), Amount.ofBytes(Math.max(0, sizeBytes - reach(file))));
+  }
+
+  /** The least that any of a file's accounts has left here. */
+  long roomBytes(Attributes file) {
+    return Account.of(file).stream()
+        .map(records::balance)
+        .filter(b -> b.limit().bytes() > 0)
+        .mapToLong(b -> b.room(partition.number() == 0).bytes())
+        .min()
+        .orElse(Long.MAX_VALUE);
+  }
+
+  /** What was refused last. */
+  public Optional<Lack> lack() {
+    return lack;
+  }
+
+  /** The same, which is forgotten then. */
+  public Optional<Lack> takeLack() {
+    Optional<Lack> found = lack;
+    lack = Optional.empty();
+    return found;
+  }
+}

@@ -1,0 +1,200 @@
+package io.troupe.mrc.namespace;
+
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Amount;
+import io.troupe.actors.quota.Quota;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.stream.LongStream;
+
+/**
+ * Reads {@link Table#QUOTA}, which is empty until a volume gets its first quota. Keys behind the
+ * partition, and values behind a format (u8); an amount is bytes and files (i64 each):
+ *
+ * <pre>
+ *   0                                        | the inode up to which all are counted (i64) |
+ *   1 | kind (u8) | id (i64)                 | limit | used | vouched bytes (i64) | received | given |
+ *   2 | inode (i64)                          | each voucher: writer, number, second, reach (i64 each) |
+ *   3 | kind (u8) | id (i64) | partition u16 | lent | returned |
+ * </pre>
+ */
+public final class QuotaRecords {
+  /** Compared without a sign, as keys are. */
+  static final long ALL_COUNTED = -1;
+
+  private static final byte FORMAT = 1;
+  private static final byte PROGRESS = 0;
+  private static final byte BALANCE = 1;
+  private static final byte VOUCHERS = 2;
+  private static final byte LOAN = 3;
+  private static final int ACCOUNT_BYTES = 10;
+  private static final int PAGE = 2_000;
+  private static final Account.Kind[] KINDS = Account.Kind.values();
+
+  /** What the first partition knows of another one's {@link Balance}. */
+  public record Loan(Amount lent, Amount returned) {}
+
+  /** A writer may make a file so long. */
+  record Vouched(long writer, long number, long second, long reachBytes) {}
+
+  private final PartitionId partition;
+  private final Keys keys;
+  private final Records records;
+
+  QuotaRecords(PartitionId partition, Records records) {
+    this.partition = partition;
+    this.keys = new Keys(partition.volume());
+    this.records = records;
+  }
+
+  /** Empty where nothing is counted. */
+  OptionalLong countedUpTo() {
+    return get(progressKey()).map(in -> OptionalLong.of(in.getLong())).orElse(OptionalLong.empty());
+  }
+
+  /** Whether the volume has ever had a quota. */
+  public boolean areKept() {
+    return countedUpTo().isPresent();
+  }
+
+  public boolean areComplete() {
+    return countedUpTo().equals(OptionalLong.of(ALL_COUNTED));
+  }
+
+  public Balance balance(Account account) {
+    return get(balanceKey(account)).map(QuotaRecords::balance).orElse(Balance.NONE);
+  }
+
+  private static Balance balance(ByteBuffer in) {
+    return new Balance(amount(in), amount(in), in.getLong(), amount(in), amount(in));
+  }
+
+  public Loan loan(Account account, int to) {
+    return get(loanKey(account, to))
+        .map(in -> new Loan(amount(in), amount(in)))
+        .orElse(new Loan(Amount.NONE, Amount.NONE));
+  }
+
+  List<Vouched> vouchers(long inode) {
+    List<Vouched> all = new ArrayList<>();
+    get(vouchersKey(inode))
+        .ifPresent(
+            in -> {
+              while (in.hasRemaining()) {
+                all.add(new Vouched(in.getLong(), in.getLong(), in.getLong(), in.getLong()));
+              }
+            });
+    return all;
+  }
+
+  /** The files that have any. */
+  public List<Long> vouchedFiles() {
+    List<Long> all = new ArrayList<>();
+    records.scan(
+        Table.QUOTA,
+        prefix(VOUCHERS),
+        prefix(LOAN),
+        (key, value) -> all.add(ByteBuffer.wrap(key).getLong(key.length - Long.BYTES)));
+    return all;
+  }
+
+  public Quota quota(Account account) {
+    Balance b = balance(account);
+    return new Quota(account, b.limit(), b.used());
+  }
+
+  /** Some of those that have a limit or use anything. */
+  public List<Quota> list(Optional<Account> after) {
+    List<Quota> found = new ArrayList<>();
+    records.scan(
+        Table.QUOTA,
+        after.map(a -> Keys.after(balanceKey(a))).orElse(prefix(BALANCE)),
+        prefix(VOUCHERS),
+        (key, value) -> {
+          ByteBuffer of = ByteBuffer.wrap(key).position(key.length - ACCOUNT_BYTES + 1);
+          Balance b = balance(open(value));
+          found.add(new Quota(new Account(KINDS[of.get()], of.getLong()), b.limit(), b.used()));
+          return found.size() < PAGE;
+        });
+    return found;
+  }
+
+  private Optional<ByteBuffer> get(byte[] key) {
+    return records.get(Table.QUOTA, key).map(QuotaRecords::open);
+  }
+
+  private static ByteBuffer open(byte[] value) {
+    if (value[0] != FORMAT) {
+      throw new IllegalStateException("a record of quotas has format " + value[0]);
+    }
+    return ByteBuffer.wrap(value).position(1);
+  }
+
+  private static Amount amount(ByteBuffer in) {
+    return new Amount(in.getLong(), in.getLong());
+  }
+
+  // ---- for who writes them
+
+  private byte[] prefix(byte kind) {
+    return keys.within(partition, 1).put(kind).array();
+  }
+
+  byte[] progressKey() {
+    return prefix(PROGRESS);
+  }
+
+  byte[] balanceKey(Account account) {
+    return key(BALANCE, account, 0).array();
+  }
+
+  byte[] loanKey(Account account, int to) {
+    return key(LOAN, account, Short.BYTES).putShort((short) to).array();
+  }
+
+  @SuppressWarnings("EnumOrdinal") // the stored form is the ordinal
+  private ByteBuffer key(byte kind, Account account, int more) {
+    return keys.within(partition, ACCOUNT_BYTES + more)
+        .put(kind)
+        .put((byte) account.kind().ordinal())
+        .putLong(account.id());
+  }
+
+  byte[] vouchersKey(long inode) {
+    return keys.within(partition, 1 + Long.BYTES).put(VOUCHERS).putLong(inode).array();
+  }
+
+  static byte[] encode(Balance b) {
+    return encode(
+        b.limit().bytes(),
+        b.limit().files(),
+        b.used().bytes(),
+        b.used().files(),
+        b.vouchedBytes(),
+        b.received().bytes(),
+        b.received().files(),
+        b.given().bytes(),
+        b.given().files());
+  }
+
+  static byte[] encode(Loan l) {
+    return encode(l.lent().bytes(), l.lent().files(), l.returned().bytes(), l.returned().files());
+  }
+
+  static byte[] encode(List<Vouched> vouchers) {
+    return encode(
+        vouchers.stream()
+            .flatMapToLong(v -> LongStream.of(v.writer(), v.number(), v.second(), v.reachBytes()))
+            .toArray());
+  }
+
+  static byte[] encode(long... numbers) {
+    ByteBuffer out = ByteBuffer.allocate(1 + numbers.length * Long.BYTES).put(FORMAT);
+    out.asLongBuffer().put(numbers);
+    return out.array();
+  }
+}

@@ -1,0 +1,42 @@
+package io.troupe.mrc.namespace;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.volume.VolumeCommand;
+import java.util.List;
+import java.util.stream.Stream;
+
+/**
+ * A tree is a directory with a quota or a key of its own. Each inode below it says so, has that
+ * from its directory when it is made, and never loses it: nothing is moved or linked out of a tree.
+ * What was there before is told by a client that walks through it.
+ */
+record Trees(TreeChange tree) {
+  /** See {@link VolumeCommand.Enclose}. */
+  Result<Integer> enclose(long top, long parent, List<Long> inodes) {
+    if (inodes.size() > VolumeCommand.MAX_ENCLOSED) {
+      return Result.failed(Errno.EINVAL, inodes.size() + " inodes at a time");
+    }
+    List<InodeRecord> outside =
+        inodes.stream()
+            .distinct()
+            .flatMap(inode -> tree.inode(inode).stream())
+            .filter(r -> !r.attributes().trees().contains(top))
+            .toList();
+    if (outside.stream().anyMatch(r -> r.attributes().trees().size() >= Attributes.MAX_TREES)) {
+      return Result.failed(
+          Errno.E2BIG,
+          "at most "
+              + Attributes.MAX_TREES
+              + " directories with a quota or a key lie within each other");
+    }
+    for (InodeRecord r : outside) {
+      Attributes a = r.attributes();
+      InodeRecord inside =
+          r.with(a.withTrees(Stream.concat(a.trees().stream(), Stream.of(top)).sorted().toList()));
+      tree.put(r.parent() == 0 && a.nlink() == 1 ? inside.inDirectory(parent) : inside);
+    }
+    return Result.ok(outside.size());
+  }
+}

@@ -1,0 +1,104 @@
+package io.troupe.mrc.namespace;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.quota.Voucher;
+import io.troupe.actors.volume.VolumeCommand;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Room that writers get before they use it. It counts as taken until the file has grown into it, or
+ * it is returned.
+ */
+public final class Vouchers {
+  /** Its writer returns one within seconds, unless it is gone. */
+  private static final Duration FORGOTTEN = Duration.ofMinutes(10);
+
+  private static final long MOST_SPARE_BYTES = 64 << 20;
+
+  /** Of what is left one writer gets this part to spare. */
+  private static final int SPARE_PART = 4;
+
+  /** Of one file; more wait. */
+  private static final int MOST_WRITERS = 256;
+
+  private final TreeChange tree;
+  private final Accounts accounts;
+  private final FileTime now;
+
+  Vouchers(TreeChange tree, FileTime now) {
+    this.tree = tree;
+    this.accounts = tree.accounts();
+    this.now = now;
+  }
+
+  /** See {@link VolumeCommand.Vouch}. */
+  public Result<Voucher> vouch(VolumeCommand.Writer writer, long reachBytes, long spareBytes) {
+    Result<InodeRecord> found = Namespace.existing(tree, writer.inode());
+    if (!(found instanceof Result.Ok<InodeRecord>(InodeRecord r))) {
+      return Namespace.failure(found);
+    }
+    Attributes file = r.attributes();
+    if (!file.isRegular() || reachBytes < 0 || reachBytes > Attributes.MAX_SIZE_BYTES) {
+      return Result.failed(
+          Errno.EINVAL, "inode " + file.inode() + " cannot have " + reachBytes + " bytes");
+    }
+    Optional<Result.Failed<Done>> lack = accounts.refusalToReach(file, reachBytes);
+    if (lack.isPresent()) {
+      return lack.get().as();
+    }
+    long left = accounts.roomBytes(file) - Math.max(0, reachBytes - accounts.reach(file));
+    long reach =
+        reachBytes
+            + Math.max(0, Math.min(Math.min(spareBytes, MOST_SPARE_BYTES), left / SPARE_PART));
+    return replace(file, writer, reach)
+        ? Result.ok(new Voucher(file.truncateEpoch(), Math.max(reach, file.sizeBytes())))
+        : Result.failed(
+            Errno.EAGAIN, "a later message of its writer has come, or too many write to the file");
+  }
+
+  /** See {@link VolumeCommand.ReturnVoucher}. */
+  public Result<Done> giveBack(VolumeCommand.Writer writer, long reachBytes) {
+    tree.inode(writer.inode())
+        .ifPresent(
+            r ->
+                accounts.records().vouchers(writer.inode()).stream()
+                    .filter(v -> v.writer() == writer.id())
+                    .findAny()
+                    .ifPresent(
+                        v ->
+                            replace(r.attributes(), writer, Math.min(v.reachBytes(), reachBytes))));
+    return Namespace.done();
+  }
+
+  private boolean replace(Attributes file, VolumeCommand.Writer writer, long reach) {
+    if (!accounts.counts(file.inode())) {
+      return true;
+    }
+    List<QuotaRecords.Vouched> all = new ArrayList<>(accounts.records().vouchers(file.inode()));
+    all.removeIf(v -> v.writer() == writer.id() && v.number() <= writer.number());
+    if (all.size() >= MOST_WRITERS || all.stream().anyMatch(v -> v.writer() == writer.id())) {
+      return false;
+    }
+    all.add(new QuotaRecords.Vouched(writer.id(), writer.number(), now.seconds(), reach));
+    accounts.vouch(file, all);
+    return true;
+  }
+
+  /** Ends those of a file whose writers are gone; whether any is left. */
+  public boolean sweep(long inode, boolean mayBeOpen) {
+    boolean isUsed = mayBeOpen || tree.isHanded(inode);
+    List<QuotaRecords.Vouched> left =
+        accounts.records().vouchers(inode).stream()
+            .filter(v -> isUsed && now.seconds() - v.second() < FORGOTTEN.toSeconds())
+            .toList();
+    tree.inode(inode).ifPresent(r -> accounts.vouch(r.attributes(), left));
+    return !left.isEmpty();
+  }
+}

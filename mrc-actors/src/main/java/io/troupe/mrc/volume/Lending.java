@@ -1,0 +1,249 @@
+package io.troupe.mrc.volume;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Lent;
+import io.troupe.actors.quota.Returned;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.namespace.Lack;
+import io.troupe.mrc.namespace.Loans;
+import io.troupe.mrc.namespace.NamespaceChange;
+import io.troupe.mrc.namespace.QuotaRecords;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+
+/**
+ * Finds room of a quota that a partition lacks: the others {@linkplain Loans borrow} from the
+ * first, which collects what they have to spare when it has too little. It refuses only behind
+ * that.
+ */
+final class Lending implements Batches.Lender {
+  private final int self;
+  private final int partitions;
+  private final QuotaRecords records;
+  private final Surroundings around;
+  private final Consumer<QueuedChange<?>> changes;
+
+  /** Accounts of which a round is under way, with who waits for the next. */
+  private final Map<Account, List<Consumer<Lent.Verdict>>> next = new HashMap<>();
+
+  /** Who waits for the same as somebody has asked the first partition for. */
+  private final Map<Lack, List<Consumer<Lent.Verdict>>> borrowing = new HashMap<>();
+
+  /**
+   * @param partitions how many the volume has
+   */
+  Lending(
+      PartitionId partition,
+      int partitions,
+      QuotaRecords records,
+      Surroundings around,
+      Consumer<QueuedChange<?>> changes) {
+    this.self = partition.number();
+    this.partitions = partitions;
+    this.records = records;
+    this.around = around;
+    this.changes = changes;
+  }
+
+  @Override
+  public void find(Lack lack, Consumer<Lent.Verdict> answer) {
+    around.later(
+        Duration.ZERO,
+        () -> {
+          if (self == 0) {
+            collect(lack.account(), answer);
+          } else {
+            borrow(lack, answer);
+          }
+        });
+  }
+
+  // ---- the others
+
+  private void borrow(Lack lack, Consumer<Lent.Verdict> answer) {
+    List<Consumer<Lent.Verdict>> waiting = borrowing.computeIfAbsent(lack, l -> new ArrayList<>());
+    waiting.add(answer);
+    if (waiting.size() > 1) {
+      return;
+    }
+    Consumer<Lent.Verdict> all =
+        verdict -> {
+          borrowing.remove(lack);
+          waiting.forEach(w -> w.accept(verdict));
+        };
+    // What is returned counts once it is on the disk, which it is before anybody is told.
+    commit(
+        n -> n.accounts().records().balance(lack.account()).given(),
+        all,
+        returned ->
+            around.<Lent>ask(
+                0,
+                r -> new VolumeCommand.Borrow(lack.account(), self, lack.needed(), returned, r),
+                lent -> borrowed(lack.account(), lent, all)));
+  }
+
+  private void borrowed(Account account, Result<Lent> answer, Consumer<Lent.Verdict> then) {
+    if (answer instanceof Result.Ok<Lent>(Lent lent)) {
+      changes.accept(
+          QueuedChange.<Done>reclaiming(
+              n -> {
+                n.loans().borrowed(account, lent.total());
+                return Result.ok(Done.DONE);
+              },
+              noted ->
+                  then.accept(
+                      noted instanceof Result.Ok<Done> ? lent.verdict() : Lent.Verdict.UNKNOWN)));
+    } else {
+      then.accept(Lent.Verdict.UNKNOWN);
+    }
+  }
+
+  void giveBack(VolumeCommand.Collect c) {
+    changes.accept(
+        QueuedChange.<Returned>reclaiming(
+                n -> Result.ok(n.loans().giveBack(c.account(), c.lent())), c.replyTo()::tell)
+            .synced());
+  }
+
+  // ---- the first
+
+  void lend(VolumeCommand.Borrow c) {
+    Consumer<Lent.Verdict> failed = verdict -> c.refuse(Errno.EAGAIN, "the loan is not noted");
+    Consumer<Lent.Verdict> afterAll =
+        otherwise ->
+            commit(
+                n -> n.loans().lend(c, 0),
+                failed,
+                lent ->
+                    c.replyTo()
+                        .tell(
+                            Result.ok(
+                                lent.verdict() == Lent.Verdict.GIVEN
+                                    ? lent
+                                    : new Lent(lent.total(), otherwise))));
+    if (next.containsKey(c.account())) {
+      collect(c.account(), afterAll);
+      return;
+    }
+    commit(
+        n -> n.loans().lend(c, 2 * partitions),
+        failed,
+        lent -> {
+          if (lent.verdict() == Lent.Verdict.GIVEN) {
+            c.replyTo().tell(Result.ok(lent));
+          } else {
+            collect(c.account(), afterAll);
+          }
+        });
+  }
+
+  /**
+   * Has all room here that nobody had taken when this was asked.
+   *
+   * @param answer is told what it means if that is too little
+   */
+  void collect(Account account, Consumer<Lent.Verdict> answer) {
+    List<Consumer<Lent.Verdict>> waiting = next.get(account);
+    if (waiting == null) {
+      new Round(account, List.of(answer)).begin();
+    } else {
+      waiting.add(answer);
+    }
+  }
+
+  /** One round through all other partitions. */
+  private final class Round {
+    private final Account account;
+    private final List<Consumer<Lent.Verdict>> waiting;
+    private final Map<Integer, Returned> answers = new TreeMap<>();
+    private final int others = partitions - 1;
+    private int heard;
+
+    Round(Account account, List<Consumer<Lent.Verdict>> waiting) {
+      this.account = account;
+      this.waiting = waiting;
+    }
+
+    void begin() {
+      if (others == 0) {
+        end(
+            records.balance(account).vouchedBytes() > 0
+                ? Lent.Verdict.NOT_YET
+                : Lent.Verdict.REFUSED);
+        return;
+      }
+      next.put(account, new ArrayList<>());
+      commit(
+          n ->
+              IntStream.rangeClosed(1, others)
+                  .mapToObj(p -> n.accounts().records().loan(account, p).lent())
+                  .toList(),
+          this::end,
+          lent ->
+              IntStream.rangeClosed(1, others)
+                  .forEach(
+                      p ->
+                          around.<Returned>ask(
+                              p,
+                              r -> new VolumeCommand.Collect(account, lent.get(p - 1), r),
+                              answer -> heard(p, answer))));
+    }
+
+    private void heard(int partition, Result<Returned> answer) {
+      if (answer instanceof Result.Ok<Returned>(Returned returned)) {
+        answers.put(partition, returned);
+      }
+      if (++heard == others) {
+        commit(this::note, this::end, this::end);
+      }
+    }
+
+    private Lent.Verdict note(NamespaceChange n) {
+      answers.forEach((partition, returned) -> n.loans().collected(account, partition, returned));
+      if (answers.size() < others) {
+        return Lent.Verdict.UNKNOWN;
+      }
+      boolean isVouched =
+          n.accounts().records().balance(account).vouchedBytes() > 0
+              || answers.values().stream().anyMatch(r -> r.vouchedBytes() > 0);
+      return isVouched ? Lent.Verdict.NOT_YET : Lent.Verdict.REFUSED;
+    }
+
+    private void end(Lent.Verdict verdict) {
+      List<Consumer<Lent.Verdict>> later =
+          Optional.ofNullable(next.remove(account)).orElse(List.of());
+      waiting.forEach(w -> w.accept(verdict));
+      if (!later.isEmpty()) {
+        new Round(account, later).begin();
+      }
+    }
+  }
+
+  /** Goes on when the change, and all that it has read, is on the disk. */
+  private <T> void commit(
+      Function<NamespaceChange, T> change, Consumer<Lent.Verdict> failed, Consumer<T> done) {
+    changes.accept(
+        QueuedChange.<T>reclaiming(
+                n -> Result.ok(change.apply(n)),
+                result -> {
+                  if (result instanceof Result.Ok<T>(T value)) {
+                    done.accept(value);
+                  } else {
+                    failed.accept(Lent.Verdict.UNKNOWN);
+                  }
+                })
+            .synced());
+  }
+}

@@ -1,0 +1,93 @@
+package io.troupe.mrc.volume;
+
+import io.troupe.actors.audit.AuditEntry;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.volume.Requester;
+import io.troupe.actors.volume.Sighting;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.namespace.NamespaceChange;
+import io.troupe.mrc.namespace.Outcome;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Consumer;
+
+/**
+ * What goes with a client's change: that the names are still as they were when it was allowed, and
+ * its entry in the audit log.
+ */
+final class Oversight {
+  private final Consumer<QueuedChange<?>> changes;
+  private boolean audits;
+
+  Oversight(Consumer<QueuedChange<?>> changes) {
+    this.changes = changes;
+  }
+
+  void audit(boolean isOn) {
+    audits = isOn;
+  }
+
+  private Optional<AuditEntry> entry(VolumeCommand.Repeatable command, Optional<Attempt> attempt) {
+    return audits
+        ? AuditEntry.of(attempt.flatMap(Attempt::requester).orElse(Requester.UNKNOWN), command)
+        : Optional.empty();
+  }
+
+  /** Returns the change of that command. */
+  <T> QueuedChange<T> of(
+      QueuedChange<T> change, VolumeCommand.Repeatable command, Optional<Attempt> attempt) {
+    Optional<AuditEntry> entry = entry(command, attempt);
+    List<Sighting> sightings = attempt.map(Attempt::sightings).orElse(List.of());
+    if (entry.isEmpty() && sightings.isEmpty()) {
+      return change;
+    }
+    return change.around(
+        (n, inner) -> {
+          if (!n.areAsSeen(sightings)) {
+            return Result.failed(Errno.EAGAIN, "a name has changed since that was allowed");
+          }
+          Result<T> result = inner.get();
+          if (!(result instanceof Result.Failed<T> f) || !NamespaceChange.isInterim(f.errno())) {
+            entry.ifPresent(e -> n.audit(e.endedWith(result)));
+          } else if (f.errno() == Errno.EXDEV) {
+            entry.ifPresent(e -> n.audit(e.endedWith(AuditEntry.BEGUN)));
+          }
+          return result;
+        });
+  }
+
+  /** Returns who is told the outcome of a change between partitions, once the log has it. */
+  Consumer<Result<Outcome.Value>> across(
+      VolumeCommand.Change command,
+      Optional<Attempt> attempt,
+      Consumer<Result<Outcome.Value>> answer) {
+    Optional<AuditEntry> entry = entry(command, attempt);
+    return entry.isEmpty()
+        ? answer
+        : result -> {
+          if (result instanceof Result.Failed<Outcome.Value> f && f.errno() == Errno.EAGAIN) {
+            answer.accept(result);
+          } else {
+            add(
+                entry.get().endedWith(result.map(Outcome.Value::inode)),
+                noted -> answer.accept(result));
+          }
+        };
+  }
+
+  /** On a full disk, too: old entries make room, and files are to be read. */
+  void add(AuditEntry entry, Consumer<Result<Done>> answer) {
+    changes.accept(
+        QueuedChange.reclaiming(
+            n -> {
+              if (audits) {
+                n.audit(entry);
+              }
+              return Result.ok(Done.DONE);
+            },
+            answer));
+  }
+}

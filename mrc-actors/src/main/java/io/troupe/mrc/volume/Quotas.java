@@ -1,0 +1,166 @@
+package io.troupe.mrc.volume;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.quota.Lent;
+import io.troupe.actors.quota.Voucher;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.namespace.QuotaRecords;
+import java.time.Duration;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.SequencedSet;
+import java.util.function.Consumer;
+import java.util.function.LongPredicate;
+import java.util.stream.Stream;
+
+/**
+ * What a Volume does about quotas beside its changes: sets limits, counts what was there before,
+ * and gives vouchers.
+ */
+final class Quotas {
+  /** Inodes in a batch: some milliseconds. */
+  private static final int STEP = 2_000;
+
+  private static final Duration PAUSE = Duration.ofSeconds(1);
+
+  private final PartitionId partition;
+  private final QuotaRecords records;
+  private final Lending lending;
+  private final LongPredicate mayBeOpen;
+  private final Surroundings around;
+  private final Consumer<QueuedChange<?>> changes;
+
+  /** Files that may have vouchers, the one that was looked at longest ago first. */
+  private final SequencedSet<Long> vouched = new LinkedHashSet<>();
+
+  private boolean counts;
+  private boolean sweeps;
+
+  Quotas(
+      PartitionId partition,
+      QuotaRecords records,
+      Lending lending,
+      LongPredicate mayBeOpen,
+      Surroundings around,
+      Consumer<QueuedChange<?>> changes) {
+    this.partition = partition;
+    this.records = records;
+    this.lending = lending;
+    this.mayBeOpen = mayBeOpen;
+    this.around = around;
+    this.changes = changes;
+  }
+
+  /** When the records count for the first time. */
+  void begin() {
+    if (records.areKept()) {
+      vouched.addAll(records.vouchedFiles());
+      sweepLater();
+      count();
+    }
+  }
+
+  void set(VolumeCommand.SetQuota c) {
+    if (c.limit().bytes() < 0 || c.limit().files() < 0) {
+      c.refuse(Errno.EINVAL, "a limit is not negative");
+      return;
+    }
+    changes.accept(
+        QueuedChange.<Boolean>reclaiming(
+                n -> {
+                  if (!n.isLive()) {
+                    return Result.failed(Errno.ENOENT, "the volume is being removed");
+                  }
+                  n.accounts().limit(c.account(), c.limit());
+                  return Result.ok(n.accounts().countMore(STEP));
+                },
+                result -> limited(c, result))
+            .synced());
+  }
+
+  /** What others have borrowed under an earlier limit, or taken under none, has to be known. */
+  private void limited(VolumeCommand.SetQuota c, Result<Boolean> result) {
+    if (result.equals(Result.ok(true)) && partition.number() == 0) {
+      lending.collect(
+          c.account(), verdict -> c.replyTo().tell(Result.ok(verdict != Lent.Verdict.UNKNOWN)));
+    } else {
+      c.replyTo().tell(result);
+      count();
+    }
+  }
+
+  private void count() {
+    if (!counts && !records.areComplete()) {
+      counts = true;
+      step();
+    }
+  }
+
+  private void step() {
+    changes.accept(
+        QueuedChange.<Boolean>reclaiming(
+            n -> Result.ok(!n.isLive() || n.accounts().countMore(STEP)),
+            result -> {
+              if (result.equals(Result.ok(true))) {
+                counts = false;
+              } else {
+                around.later(
+                    result instanceof Result.Ok<Boolean> ? Duration.ZERO : PAUSE, this::step);
+              }
+            }));
+  }
+
+  void vouch(VolumeCommand.Vouch c) {
+    changes.accept(
+        QueuedChange.<Voucher>growing(
+                n -> n.vouchers().vouch(c.writer(), c.reachBytes(), c.spareBytes()),
+                result -> {
+                  if (result instanceof Result.Ok<Voucher>) {
+                    vouched.add(c.writer().inode());
+                    sweepLater();
+                  }
+                  c.replyTo().tell(result);
+                })
+            .patient());
+  }
+
+  void giveBack(VolumeCommand.ReturnVoucher c) {
+    changes.accept(
+        QueuedChange.reclaiming(
+            n -> n.vouchers().giveBack(c.writer(), c.reachBytes()), c.replyTo()::tell));
+  }
+
+  private void sweepLater() {
+    if (!sweeps && !vouched.isEmpty()) {
+      sweeps = true;
+      around.later(PAUSE, () -> sweep(vouched.size()));
+    }
+  }
+
+  /** Looks at so many, some in each batch. */
+  private void sweep(int files) {
+    List<Long> some =
+        Stream.generate(vouched::removeFirst)
+            .limit(Math.min(Math.min(files, STEP), vouched.size()))
+            .toList();
+    changes.accept(
+        QueuedChange.<List<Long>>reclaiming(
+            n ->
+                Result.ok(
+                    some.stream()
+                        .filter(inode -> n.vouchers().sweep(inode, mayBeOpen.test(inode)))
+                        .toList()),
+            result -> {
+              vouched.addAll(
+                  result instanceof Result.Ok<List<Long>>(List<Long> left) ? left : some);
+              if (files > STEP) {
+                around.later(Duration.ZERO, () -> sweep(files - STEP));
+              } else {
+                sweeps = false;
+                sweepLater();
+              }
+            }));
+  }
+}

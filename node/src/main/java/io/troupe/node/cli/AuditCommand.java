@@ -1,0 +1,133 @@
+package io.troupe.node.cli;
+
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.audit.AuditEntry;
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.gateway.fs.VolumeFileSystem;
+import java.time.Duration;
+import java.time.temporal.ChronoUnit;
+import java.util.LinkedHashMap;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+
+/** {@code troupe audit VOLUME}. */
+@Command(
+    name = "audit",
+    description =
+        "Show who did what to which file, in a volume that notes it (troupe chvol --audit on).",
+    mixinStandardHelpOptions = true)
+final class AuditCommand implements Callable<Integer> {
+  private static final Duration POLL = Duration.ofMillis(500);
+
+  @ParentCommand private @Nullable TroupeCommand parent;
+  @Mixin private final ClusterOptions cluster = new ClusterOptions();
+
+  @Parameters(paramLabel = "VOLUME", description = "its name")
+  private String volume = "";
+
+  @Option(
+      names = "--since",
+      paramLabel = "CURSOR",
+      description = "go on behind the entry that --json has printed it with")
+  private @Nullable String since;
+
+  @Option(names = "--follow", description = "wait for more")
+  private boolean follows;
+
+  @Option(
+      names = "--numbers",
+      description = "do not walk through the volume for paths that the log does not tell")
+  private boolean numbers;
+
+  @Option(names = "--json", description = "for machines, a line each")
+  private boolean json;
+
+  @Override
+  public Integer call() throws InterruptedException {
+    try (Outside troupe =
+            Outside.connect(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()));
+        VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(volume))) {
+      VolumeRecord record =
+          troupe
+              .ask(troupe.client()::status)
+              .volume(fs.volume())
+              .orElseThrow(() -> new CommandFailure("no volume " + volume));
+      if (!record.policy().features().contains(VolumeFeature.AUDIT)) {
+        System.err.printf(
+            "troupe: volume %1$s notes nothing now; troupe chvol %1$s --audit on begins that%n",
+            volume);
+      }
+      AuditReader reader =
+          new AuditReader(
+              record.partitions().size(),
+              (partition, from) -> TreeWalk.await(fs.audit(partition, from)).orThrow(),
+              lost ->
+                  System.err.printf(
+                      "troupe: %d earlier entries have made room for later ones%n", lost));
+      Optional.ofNullable(since).ifPresent(reader::goTo);
+      show(reader, new AuditPaths(numbers ? inode -> Optional.empty() : AuditPaths.walking(fs)));
+    }
+    return 0;
+  }
+
+  private void show(AuditReader reader, AuditPaths paths) throws InterruptedException {
+    while (!System.out.checkError()) {
+      Optional<AuditEntry> entry = reader.next();
+      if (entry.isPresent()) {
+        print(entry.get(), paths, reader.cursor());
+        paths.learn(entry.get());
+      } else if (follows) {
+        Thread.sleep(POLL);
+      } else {
+        return;
+      }
+    }
+  }
+
+  private void print(AuditEntry e, AuditPaths paths, String cursor) throws InterruptedException {
+    Map<String, Object> all = new LinkedHashMap<>();
+    all.put("time", e.at().toInstant().truncatedTo(ChronoUnit.MILLIS).toString());
+    all.put("client", e.by().client());
+    e.by().uid().ifPresent(uid -> all.put("uid", Integer.toUnsignedLong(uid)));
+    all.put("action", e.action().name().toLowerCase(Locale.ROOT));
+    all.put(
+        "result",
+        e.errno() == 0
+            ? "ok"
+            : e.errno() == AuditEntry.BEGUN ? "begun" : Errno.ofCode(e.errno()).name());
+    all.put("path", paths.of(e.target()));
+    if (e.to().isPresent() && !e.makes()) {
+      all.put("to", paths.of(e.to().get()));
+    }
+    if (!e.detail().isEmpty()) {
+      all.put("detail", e.detail());
+    }
+    if (json) {
+      all.put("cursor", cursor);
+      System.out.println(Json.of(all));
+    } else {
+      System.out.println(
+          Words.oneLine(
+              "%-24s %-16s %5s %-11s %-7s %s%s%s"
+                  .formatted(
+                      all.get("time"),
+                      e.by().client().isEmpty() ? "-" : e.by().client(),
+                      all.getOrDefault("uid", "-"),
+                      all.get("action"),
+                      all.get("result"),
+                      all.get("path"),
+                      all.containsKey("to") ? " -> " + all.get("to") : "",
+                      e.detail().isEmpty() ? "" : " (" + e.detail() + ")")));
+    }
+  }
+}

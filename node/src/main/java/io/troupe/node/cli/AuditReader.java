@@ -1,0 +1,92 @@
+package io.troupe.node.cli;
+
+import io.troupe.actors.audit.AuditEntry;
+import io.troupe.actors.audit.AuditPage;
+import io.troupe.gateway.fs.VolumeFileSystem;
+import java.util.ArrayDeque;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.Comparator;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** The audit logs of a volume's partitions as one, in the order of their times. */
+final class AuditReader {
+  /** See {@link VolumeFileSystem#audit}. */
+  interface Pages {
+    AuditPage read(int partition, long from) throws InterruptedException;
+  }
+
+  private final Pages pages;
+  private final LongConsumer lost;
+
+  /** Of each partition the number of the entry that is to come. */
+  private final long[] next;
+
+  private final List<Deque<AuditEntry>> fetched;
+  private final BitSet ended = new BitSet();
+
+  /**
+   * From the oldest that there are.
+   *
+   * @param lost is told how many were dropped before they were read
+   */
+  AuditReader(int partitions, Pages pages, LongConsumer lost) {
+    this.pages = pages;
+    this.lost = lost;
+    this.next = new long[partitions];
+    this.fetched = Stream.<Deque<AuditEntry>>generate(ArrayDeque::new).limit(partitions).toList();
+    Arrays.fill(next, 1);
+  }
+
+  /** Behind the entry that came last. */
+  String cursor() {
+    return Arrays.stream(next).mapToObj(Long::toString).collect(Collectors.joining("."));
+  }
+
+  /** Before the first is read. */
+  void goTo(String cursor) {
+    String[] parts = cursor.split("\\.", -1);
+    if (parts.length != next.length
+        || !Arrays.stream(parts).allMatch(part -> part.matches("[0-9]{1,18}"))) {
+      throw new CommandFailure(
+          cursor + " is no cursor of this volume; --json prints one with each entry");
+    }
+    Arrays.setAll(next, partition -> Long.parseLong(parts[partition]));
+  }
+
+  /** Empty at the end; who asks again then gets what has come since. */
+  Optional<AuditEntry> next() throws InterruptedException {
+    for (int partition = 0; partition < next.length; partition++) {
+      if (fetched.get(partition).isEmpty() && !ended.get(partition)) {
+        fetch(partition);
+      }
+    }
+    Optional<Integer> first =
+        IntStream.range(0, next.length)
+            .boxed()
+            .filter(p -> !fetched.get(p).isEmpty())
+            .min(Comparator.comparing(p -> fetched.get(p).element().at()));
+    if (first.isEmpty()) {
+      ended.clear();
+      return Optional.empty();
+    }
+    next[first.get()]++;
+    return Optional.of(fetched.get(first.get()).remove());
+  }
+
+  private void fetch(int partition) throws InterruptedException {
+    AuditPage page = pages.read(partition, next[partition]);
+    if (page.first() > next[partition]) {
+      lost.accept(page.first() - next[partition]);
+    }
+    next[partition] = page.first();
+    fetched.get(partition).addAll(page.entries());
+    ended.set(partition, page.first() + page.entries().size() >= page.end());
+  }
+}

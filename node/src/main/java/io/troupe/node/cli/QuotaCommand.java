@@ -1,0 +1,161 @@
+package io.troupe.node.cli;
+
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.DirectoryEntry;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.quota.Amount;
+import io.troupe.actors.quota.Quota;
+import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.gateway.fs.VolumeFileSystem;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+
+/** {@code troupe quota}: lists them. */
+@Command(
+    name = "quota",
+    description =
+        "List the quotas of volumes, directories, users and groups, and what is used of them.",
+    mixinStandardHelpOptions = true,
+    subcommands = QuotaSetCommand.class)
+final class QuotaCommand implements Callable<Integer> {
+  private static final String ROW = "%-10s %10s %10s %10s %10s  %s%n";
+
+  @ParentCommand private @Nullable TroupeCommand parent;
+  @Mixin private final ClusterOptions cluster = new ClusterOptions();
+
+  @Parameters(paramLabel = "VOLUME", arity = "0..1", description = "its name (default: all)")
+  private @Nullable String volume;
+
+  @Option(names = "--all", description = "also who has no limit, in a volume that has any")
+  private boolean all;
+
+  @Option(names = "--json", description = "for machines")
+  private boolean json;
+
+  private record Row(String volume, String name, Quota quota) {
+    String kind() {
+      return quota.account().kind().name().toLowerCase(Locale.ROOT);
+    }
+  }
+
+  /** The shared options, for a verb below this one. */
+  static CommonOptions of(@Nullable QuotaCommand quota) {
+    return TroupeCommand.of(quota == null ? null : quota.parent);
+  }
+
+  @Override
+  public Integer call() throws InterruptedException {
+    List<Row> rows = new ArrayList<>();
+    try (Outside troupe = Outside.connect(cluster, of(this).load(ConfigFactory.empty()))) {
+      List<String> names =
+          volume != null
+              ? List.of(volume)
+              : troupe.ask(troupe.client()::volumes).stream()
+                  .filter(v -> v.state() == VolumeRecord.State.ACTIVE)
+                  .map(VolumeRecord::name)
+                  .sorted()
+                  .toList();
+      for (String name : names) {
+        try (VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(name))) {
+          add(rows, name, fs);
+        }
+      }
+    }
+    if (json) {
+      System.out.println(Json.of(rows.stream().map(QuotaCommand::forMachines).toList()));
+      return 0;
+    }
+    System.out.printf(ROW, "OF", "BYTES", "LIMIT", "FILES", "LIMIT", "NAME");
+    for (Row r : rows) {
+      Amount limit = r.quota().limit();
+      Amount used = r.quota().used();
+      System.out.printf(
+          ROW,
+          r.kind(),
+          ByteSize.show(used.bytes()),
+          limit.bytes() == 0 ? "-" : ByteSize.show(limit.bytes()),
+          used.files(),
+          limit.files() == 0 ? "-" : Long.toString(limit.files()),
+          r.volume() + (r.name().isEmpty() ? "" : ":" + Words.oneLine(r.name())));
+    }
+    return 0;
+  }
+
+  private void add(List<Row> rows, String name, VolumeFileSystem fs) throws InterruptedException {
+    for (Quota q : fs.quotas().list()) {
+      if (all || !q.limit().isNone()) {
+        Optional<String> whose =
+            switch (q.account().kind()) {
+              case VOLUME -> Optional.of("");
+              case DIRECTORY -> pathOf(fs, q.account().id());
+              case USER, GROUP -> Optional.of(Long.toString(q.account().id()));
+            };
+        whose.ifPresent(w -> rows.add(new Row(name, w, q)));
+      }
+    }
+  }
+
+  /** Empty for a directory that was removed. */
+  private static Optional<String> pathOf(VolumeFileSystem fs, long directory)
+      throws InterruptedException {
+    Deque<String> names = new ArrayDeque<>();
+    for (long at = directory; at != FileId.ROOT_INODE; ) {
+      Result<Attributes> above = TreeWalk.await(fs.lookup(at, Name.of("..")));
+      if (above instanceof Result.Failed<Attributes> f && TreeWalk.isGone(f)) {
+        return Optional.empty();
+      }
+      names.push(nameOf(fs, above.orThrow().inode(), at));
+      at = above.orThrow().inode();
+    }
+    return Optional.of("/" + String.join("/", names));
+  }
+
+  private static String nameOf(VolumeFileSystem fs, long parent, long inode)
+      throws InterruptedException {
+    for (long after = 0; ; ) {
+      DirectoryPage page =
+          TreeWalk.await(fs.readDirectory(parent, after, TreeWalk.PAGE_ENTRIES)).orThrow();
+      Optional<DirectoryEntry> found =
+          page.entries().stream().filter(e -> e.attributes().inode() == inode).findAny();
+      if (found.isPresent() || page.last()) {
+        return found.map(e -> e.name().toString()).orElse("#" + inode);
+      }
+      after = page.next();
+    }
+  }
+
+  private static Map<String, Object> forMachines(Row r) {
+    Quota q = r.quota();
+    return Map.of(
+        "volume",
+        r.volume(),
+        "of",
+        r.kind(),
+        "name",
+        r.name(),
+        "bytes",
+        q.used().bytes(),
+        "limitBytes",
+        q.limit().bytes(),
+        "files",
+        q.used().files(),
+        "limitFiles",
+        q.limit().files());
+  }
+}

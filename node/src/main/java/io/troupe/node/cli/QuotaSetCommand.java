@@ -1,0 +1,150 @@
+package io.troupe.node.cli;
+
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Amount;
+import io.troupe.actors.quota.Quota;
+import io.troupe.gateway.client.TroupeVolume;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
+
+/** {@code troupe quota set}. */
+@Command(
+    name = "set",
+    description =
+        "Limit a volume, a directory, or a user or group in a volume. Nothing is moved or linked into or out of a directory that has had a quota: mv copies.",
+    mixinStandardHelpOptions = true)
+final class QuotaSetCommand implements Callable<Integer> {
+  private static final long LOOKUP_SECONDS = 10;
+
+  @ParentCommand private @Nullable QuotaCommand parent;
+  @Spec private CommandSpec spec = CommandSpec.create();
+  @Mixin private final ClusterOptions cluster = new ClusterOptions();
+
+  @Parameters(paramLabel = VolumePath.LABEL, description = "what is limited")
+  private String place = "";
+
+  @Option(
+      names = "--user",
+      paramLabel = "USER",
+      description =
+          "what this one owns in the volume; a number of the cluster, or a name that this machine knows")
+  private @Nullable String user;
+
+  @Option(names = "--group", paramLabel = "GROUP", description = "the same of a group")
+  private @Nullable String group;
+
+  @Option(
+      names = "--bytes",
+      paramLabel = "SIZE",
+      converter = ByteSize.LongConverter.class,
+      description = "sum of the files' sizes, as 100GiB; 0 for no limit (default: as it is)")
+  private @Nullable Long bytes;
+
+  @Option(
+      names = "--files",
+      paramLabel = "NUMBER",
+      description = "files, directories and all else; 0 for no limit (default: as it is)")
+  private @Nullable Long files;
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    VolumePath named = VolumePath.parse(place);
+    if ((bytes == null && files == null)
+        || (bytes != null && bytes < 0)
+        || (files != null && files < 0)) {
+      throw new ParameterException(
+          spec.commandLine(), "name a limit, by --bytes or --files, of 0 or more");
+    }
+    if (Stream.of(user != null, group != null, !named.path().equals("/")).filter(is -> is).count()
+        > 1) {
+      throw new ParameterException(
+          spec.commandLine(), "a quota is of one of a directory, a user and a group");
+    }
+    Optional<Account> owner = owner();
+    try (Outside troupe =
+            Outside.connect(cluster, QuotaCommand.of(parent).load(ConfigFactory.empty()));
+        TroupeVolume volume = troupe.await(troupe.client().openVolume(named.volume()))) {
+      long directory = named.directory(troupe, volume);
+      Account account =
+          owner.orElse(
+              directory == FileId.ROOT_INODE ? Account.VOLUME : Account.ofDirectory(directory));
+      Amount before = find(volume, account).limit();
+      volume
+          .quotas()
+          .set(
+              account,
+              new Amount(
+                  bytes == null ? before.bytes() : bytes, files == null ? before.files() : files));
+      tell(owner.map(o -> o + " in ").orElse("") + named, find(volume, account));
+    }
+    return 0;
+  }
+
+  private static Quota find(TroupeVolume volume, Account account) {
+    return volume.quotas().list().stream()
+        .filter(q -> q.account().equals(account))
+        .findAny()
+        .orElse(new Quota(account, Amount.NONE, Amount.NONE));
+  }
+
+  private static void tell(String who, Quota q) {
+    if (q.limit().isNone()) {
+      System.out.println(who + " has no quota");
+      return;
+    }
+    System.out.printf(
+        "%s has %s%s, and %d%s files%n",
+        who,
+        ByteSize.show(q.used().bytes()),
+        q.limit().bytes() == 0 ? "" : " of " + ByteSize.show(q.limit().bytes()),
+        q.used().files(),
+        q.limit().files() == 0 ? "" : " of " + q.limit().files());
+  }
+
+  private Optional<Account> owner() throws IOException, InterruptedException {
+    if (user != null) {
+      return Optional.of(Account.ofUser(number("passwd", user)));
+    }
+    return group == null ? Optional.empty() : Optional.of(Account.ofGroup(number("group", group)));
+  }
+
+  private static int number(String database, String name) throws IOException, InterruptedException {
+    if (name.matches("[0-9]{1,10}") && Long.parseLong(name) < 0xffff_ffffL) {
+      return Integer.parseUnsignedInt(name);
+    }
+    Process getent =
+        new ProcessBuilder("getent", "--", database, name)
+            .redirectError(ProcessBuilder.Redirect.DISCARD)
+            .start();
+    var unused =
+        getent
+            .onExit()
+            .orTimeout(LOOKUP_SECONDS, TimeUnit.SECONDS)
+            .whenComplete((ended, late) -> getent.toHandle().destroy());
+    String[] fields =
+        new String(getent.getInputStream().readAllBytes(), StandardCharsets.UTF_8).split(":", -1);
+    if (getent.waitFor() != 0 || fields.length < 3 || !fields[0].equals(name)) {
+      throw new CommandFailure(
+          "this machine knows no "
+              + (database.equals("group") ? "group " : "user ")
+              + name
+              + "; name the number");
+    }
+    return Integer.parseUnsignedInt(fields[2]);
+  }
+}

@@ -1,0 +1,30 @@
+package io.troupe.node.cli;
+
+import io.troupe.actors.fs.Attributes;
+import io.troupe.gateway.client.TroupeVolume;
+
+/** A directory of a volume as people name it: {@code home}, or {@code home:/projects/a}. */
+record VolumePath(String volume, String path) {
+  static final String LABEL = "VOLUME[:/PATH]";
+
+  static VolumePath parse(String text) {
+    int colon = text.indexOf(":/");
+    return colon < 0
+        ? new VolumePath(text, "/")
+        : new VolumePath(text.substring(0, colon), text.substring(colon + 1));
+  }
+
+  /** Its inode; throws where it is no directory. */
+  long directory(Outside troupe, TroupeVolume opened) throws InterruptedException {
+    Attributes found = troupe.await(opened.stat(path));
+    if (!found.isDirectory()) {
+      throw new CommandFailure(this + " is no directory");
+    }
+    return found.inode();
+  }
+
+  @Override
+  public String toString() {
+    return path.equals("/") ? volume : volume + ":" + path;
+  }
+}

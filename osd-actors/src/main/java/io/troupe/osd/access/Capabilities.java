@@ -1,0 +1,176 @@
+package io.troupe.osd.access;
+
+import io.troupe.actors.access.Capability;
+import io.troupe.actors.access.Rights;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.security.Bearer;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.Responder;
+import io.troupe.osd.set.OsdSets;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.LinkedHashMap;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+
+/**
+ * Lets a guest's request through where its key, or a capability that it has shown, allows that.
+ * What was shown is kept until it is valid no more, or pushed out: a guest that is refused shows it
+ * again. Thread-safe.
+ */
+public final class Capabilities {
+  /** Some 20 MB. */
+  private static final int MOST = 100_000;
+
+  /** More than clocks of nodes may differ by. */
+  private static final Duration SLACK = Duration.ofSeconds(5);
+
+  /** The keys that MRCs sign with. */
+  public interface Secrets {
+    /** ENOENT for one that there is not; any other failure may pass. */
+    CompletionStage<Result<byte[]>> of(NodeId signer, long number);
+  }
+
+  private record Subject(String bearer, FileId file, int set, int right) {}
+
+  private record Shown(int view, Instant until) {}
+
+  private final OsdId self;
+  private final Secrets secrets;
+  private final InstantSource clock;
+  private final Consumer<String> refused;
+  private final SequencedMap<Subject, Shown> shown = new LinkedHashMap<>();
+
+  /**
+   * @param refused is told why, in words that are the same for each of a guest's attempts
+   */
+  public Capabilities(OsdId self, Secrets secrets, InstantSource clock, Consumer<String> refused) {
+    this.self = self;
+    this.secrets = secrets;
+    this.clock = clock;
+    this.refused = refused;
+  }
+
+  /** Whether it is to be carried out; else it is answered. */
+  public boolean admit(ObjectRequest request, MemorySegment payload, Responder responder) {
+    Optional<Bearer> guest = responder.guest();
+    if (request.kind() == ObjectRequest.Kind.SHOW) {
+      if (guest.isEmpty()) {
+        responder.failed(Errno.EINVAL, "only a guest shows capabilities");
+      } else if (responder.begin()) {
+        show(guest.get(), request, payload.toArray(ValueLayout.JAVA_BYTE), responder);
+      }
+      return false;
+    }
+    Optional<String> flaw = guest.isEmpty() ? Optional.empty() : flaw(guest.get(), request);
+    flaw.ifPresent(why -> refuse(guest.orElseThrow(), why, responder));
+    return flaw.isEmpty();
+  }
+
+  private void refuse(Bearer guest, String why, Responder responder) {
+    refused.accept(guest + " " + why);
+    responder.failed(Errno.EACCES, guest + " " + why);
+  }
+
+  private Optional<String> flaw(Bearer guest, ObjectRequest request) {
+    boolean reads = request.kind() == ObjectRequest.Kind.READ;
+    boolean isLimited = guest.grant().orElseThrow().isLimited();
+    if (request.viewVersion() >= ObjectRequest.COPIES
+        || (OsdSets.isSegment(request.file())
+            && (isLimited || !reads || request.referral().isEmpty()))) {
+      return Optional.of("has sent what only OSDs say to each other");
+    }
+    if (!isLimited) {
+      return Optional.empty();
+    }
+    Optional<Shown> found =
+        find(
+            new Subject(
+                guest.id(), request.file(), request.set(), reads ? Rights.READ : Rights.WRITE));
+    if (found.isEmpty() || clock.instant().isAfter(found.get().until())) {
+      return Optional.of(
+          "has shown no valid capability to " + (reads ? "read" : "write") + " that file");
+    }
+    return request.viewVersion() > found.get().view()
+        ? Optional.of("names a later view than its capability")
+        : Optional.empty();
+  }
+
+  private void show(Bearer guest, ObjectRequest request, byte[] signed, Responder responder) {
+    Optional<Capability> read = Capability.read(signed);
+    Optional<String> flaw =
+        read.isEmpty() ? Optional.of("that cannot be read") : flaw(guest, request, read.get());
+    if (flaw.isPresent()) {
+      refuse(guest, "has shown a capability " + flaw.get(), responder);
+      return;
+    }
+    Capability c = read.orElseThrow();
+    var unused =
+        secrets
+            .of(c.signer(), c.keyNumber())
+            .thenAccept(
+                secret -> {
+                  if (secret instanceof Result.Ok<byte[]>(byte[] bytes)
+                      && Capability.isSignedWith(signed, bytes)) {
+                    keep(guest, request.set(), c);
+                    responder.ok(MemorySegment.NULL, 0);
+                  } else if (secret instanceof Result.Failed<byte[]> f
+                      && f.errno() != Errno.ENOENT) {
+                    responder.failed(Errno.EACCES, f.detail());
+                  } else {
+                    refuse(
+                        guest, "has shown a capability that no running MRC has signed", responder);
+                  }
+                });
+  }
+
+  private Optional<String> flaw(Bearer guest, ObjectRequest request, Capability c) {
+    Instant now = clock.instant();
+    if (!c.bearer().equals(guest.uuid())) {
+      return Optional.of("of another client");
+    }
+    if (!c.file().equals(request.file())) {
+      return Optional.of("for another file");
+    }
+    if (!c.osds().contains(request.set() == 0 ? self : OsdId.ofSet(request.set()))) {
+      return Optional.of("for other OSDs");
+    }
+    if (now.isAfter(c.until())) {
+      return Optional.of("that has expired, or the clock of its MRC is behind this one");
+    }
+    return c.until().isAfter(now.plus(Capability.VALIDITY).plus(SLACK))
+        ? Optional.of("that is valid for too long: the clock of its MRC is ahead of this one")
+        : Optional.empty();
+  }
+
+  private synchronized Optional<Shown> find(Subject subject) {
+    return Optional.ofNullable(shown.get(subject));
+  }
+
+  /** One that was overtaken by a newer one takes nothing away. */
+  private synchronized void keep(Bearer guest, int set, Capability c) {
+    Instant now = clock.instant();
+    for (int right : new int[] {Rights.READ, Rights.WRITE}) {
+      Subject subject = new Subject(guest.id(), c.file(), set, right);
+      if (c.allows(right)
+          && find(subject)
+              .filter(s -> s.until().isAfter(c.until()) && s.view() >= c.view())
+              .isEmpty()) {
+        shown.putLast(subject, new Shown(c.view(), c.until()));
+      }
+    }
+    while (!shown.isEmpty()
+        && (shown.size() > MOST || now.isAfter(shown.firstEntry().getValue().until()))) {
+      shown.pollFirstEntry();
+    }
+  }
+}

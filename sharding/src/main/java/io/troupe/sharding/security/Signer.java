@@ -1,0 +1,123 @@
+package io.troupe.sharding.security;
+
+import io.troupe.actors.access.Capability;
+import io.troupe.actors.access.SecretWanted;
+import io.troupe.actors.ask.Asks;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.security.Bearer;
+import io.troupe.sharding.NodeRoutes;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
+
+/**
+ * Signs capabilities, and fetches the keys of other nodes that do, by the cluster's connections.
+ * Thread-safe.
+ */
+public final class Signer {
+  private static final String NAME = "signer";
+  private static final Duration LIMIT = Duration.ofSeconds(2);
+
+  private record KeyId(NodeId signer, long number) {}
+
+  private final ActorSystem<?> system;
+  private final NodeId self;
+  private final SigningKeys keys = new SigningKeys(System::nanoTime);
+  private final NodeRoutes<SecretWanted> others;
+  private final Map<KeyId, CompletableFuture<Result<byte[]>>> fetched = new ConcurrentHashMap<>();
+
+  private Signer(ActorSystem<?> system, NodeId self) {
+    this.system = system;
+    this.self = self;
+    this.others = new NodeRoutes<>(system, NAME);
+  }
+
+  /** That of a node. */
+  public static Signer start(ActorSystem<?> system, NodeId self) {
+    Signer signer = new Signer(system, self);
+    var unused =
+        system.systemActorOf(
+            Behaviors.<SecretWanted>receiveMessage(
+                wanted -> {
+                  wanted.replyTo().tell(signer.own(wanted.keyNumber()));
+                  return Behaviors.same();
+                }),
+            NAME,
+            Props.empty());
+    return signer;
+  }
+
+  private Result<byte[]> own(long number) {
+    return keys.find(number).<Result<byte[]>>map(Result::ok).orElse(Result.failed(Errno.ENOENT));
+  }
+
+  /** One that is valid from now on. */
+  public byte[] sign(Bearer bearer, FileId file, int rights, XLocSet xlocs) {
+    SigningKeys.Secret secret = keys.current();
+    List<OsdId> osds =
+        xlocs.replicas().stream().flatMap(r -> r.osds().stream()).distinct().toList();
+    return new Capability(
+            self,
+            secret.number(),
+            bearer.uuid(),
+            file,
+            rights,
+            xlocs.version(),
+            Instant.now().plus(Capability.VALIDITY),
+            osds)
+        .signed(secret.bytes());
+  }
+
+  /** ENOENT where that node has none such, ETIMEDOUT where it does not answer. */
+  public CompletionStage<Result<byte[]>> secret(NodeId signer, long number) {
+    if (signer.equals(self)) {
+      return CompletableFuture.completedFuture(own(number));
+    }
+    KeyId id = new KeyId(signer, number);
+    CompletableFuture<Result<byte[]>> mine = new CompletableFuture<>();
+    CompletableFuture<Result<byte[]>> known = fetched.putIfAbsent(id, mine);
+    if (known != null) {
+      return known;
+    }
+    var unused =
+        ask(id)
+            .thenAccept(
+                answer -> {
+                  if (answer instanceof Result.Ok<byte[]>) {
+                    system
+                        .scheduler()
+                        .scheduleOnce(
+                            SigningKeys.USED, () -> fetched.remove(id), system.executionContext());
+                  } else {
+                    fetched.remove(id);
+                  }
+                  mine.complete(answer);
+                });
+    return mine;
+  }
+
+  private CompletableFuture<Result<byte[]>> ask(KeyId id) {
+    Result<byte[]> silence =
+        Result.failed(Errno.ETIMEDOUT, "the MRC that has signed the capability does not answer");
+    return others
+        .to(id.signer())
+        .map(
+            to ->
+                Asks.<SecretWanted, Result<byte[]>>ask(
+                        to, r -> new SecretWanted(id.number(), r), LIMIT, system)
+                    .exceptionally(e -> silence))
+        .orElse(CompletableFuture.completedFuture(silence));
+  }
+}
