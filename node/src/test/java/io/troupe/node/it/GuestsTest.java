@@ -1,0 +1,266 @@
+package io.troupe.node.it;
+
+import static io.troupe.node.it.RawGuest.errno;
+import static io.troupe.node.it.RawGuest.get;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.access.Capability;
+import io.troupe.actors.access.Rights;
+import io.troupe.actors.directory.DirectoryCommand;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.security.Security;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.Reference;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.sharding.ClusterNode;
+import io.troupe.testkit.Eventually;
+import java.io.IOException;
+import java.net.Socket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Keys with limits, quotas and the audit log, as teams and liars meet them, with real processes.
+ */
+@RequiresMount
+@Timeout(600)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class GuestsTest {
+  private static final String ALICE = "setpriv --reuid 1000 --regid 1000 --clear-groups ";
+
+  private Teams teams;
+  private Path teamKey;
+  private Path mount;
+
+  @BeforeAll
+  void start(@TempDir Path dir) throws IOException {
+    teams = new Teams(dir);
+    get(teams.operator.changeAudit("home", true));
+    teamKey = teams.key("team", "--volume home:/a --map-users 1000=2001");
+    mount = teams.mount(teamKey);
+  }
+
+  @AfterAll
+  void stop() {
+    teams.close();
+  }
+
+  @Test
+  void aMountShowsItsDirectoryToItsUsers() {
+    assertThat(Shell.run(mount, "cat hello")).isEqualTo(Teams.HELLO);
+    assertThat(
+            Shell.run(
+                mount,
+                ALICE
+                    + "sh -c 'mkdir own && head -c 3000000 /dev/urandom >own/f && cp own/f own/g && mv own/g g && cmp own/f g && setfacl -m u:1000:r g && stat -c %u:%g g && getfacl -n g | grep -c user:1000:'"))
+        .isEqualTo("1000:1000\n1\n");
+    assertThat(get(teams.home.stat("/a/g")).uid()).isEqualTo(2001);
+
+    Teams.write(teams.home, "/a/later", "seen at once");
+
+    assertThat(Shell.run(mount, "cat later; ls | grep -c secret; stat -c %u private"))
+        .isEqualTo("seen at once0\n65534\n");
+  }
+
+  @Test
+  void rootIsNobody() {
+    Shell.run(mount, ALICE + "sh -c 'umask 077; echo hers >hers'");
+
+    assertThat(Shell.attempt(mount, "cat hers").output()).contains("Permission denied");
+    assertThat(Shell.attempt(mount, "rm -f hers").output()).contains("Operation not permitted");
+    assertThat(Shell.attempt(mount, "chmod 644 hers").output()).contains("Operation not permitted");
+    assertThat(Shell.attempt(mount, "ls private").output()).contains("Permission denied");
+    assertThat(Shell.attempt(mount, "echo x >>hello").output()).contains("Permission denied");
+    assertThat(Shell.run(mount, "echo x >of-root && stat -c %u of-root")).isEqualTo("65534\n");
+  }
+
+  @Test
+  void guessedNumbersLeadNowhere() throws IOException {
+    try (RawGuest liar = new RawGuest(teams.cluster.head(), teamKey)) {
+      for (FileId file :
+          List.of(teams.file("/"), teams.file("/secret"), teams.file("/a/private/notes"))) {
+        assertThat(
+                errno(
+                    liar.<Attributes>ask(
+                        file, r -> new VolumeCommand.GetAttributes(file.inode(), r))))
+            .isEqualTo(Errno.EACCES);
+        assertThat(errno(liar.capability(file, Rights.READ))).isEqualTo(Errno.EACCES);
+      }
+      FileId top = teams.file("/a");
+
+      assertThat(
+              liar.<Attributes>ask(
+                      top, r -> new VolumeCommand.Lookup(top.inode(), Name.of(".."), r))
+                  .orThrow()
+                  .inode())
+          .isEqualTo(top.inode());
+      assertThat(liar.port().view().volumes())
+          .extracting(VolumeRecord::name)
+          .containsExactly("home");
+    }
+  }
+
+  @Test
+  void anOsdServesByTheRightCapabilityAlone() throws IOException {
+    FileId hello = teams.file("/a/hello");
+    FileId secret = teams.file("/secret");
+    byte[] read = new byte[Teams.HELLO.length()];
+    try (RawGuest liar =
+            new RawGuest(teams.cluster.head(), teams.key("liar", "--volume home:/a --rights ro"));
+        RawGuest victim = new RawGuest(teams.cluster.head(), teamKey)) {
+      byte[] own = liar.capability(hello, Rights.READ).orThrow();
+      Capability says = Capability.read(own).orElseThrow();
+      byte[] forged =
+          new Capability(
+                  says.signer(),
+                  says.keyNumber(),
+                  says.bearer(),
+                  secret,
+                  says.rights(),
+                  says.view(),
+                  says.until(),
+                  says.osds())
+              .signed(new byte[32]);
+
+      assertThat(
+              Stream.of(
+                      liar.transfer(ObjectRequest.Kind.READ, hello, 1, read),
+                      liar.show(hello, victim.capability(hello, Rights.READ).orThrow()),
+                      liar.show(secret, own),
+                      liar.show(secret, forged),
+                      liar.transfer(ObjectRequest.Kind.READ, secret, 1, read),
+                      liar.transfer(ObjectRequest.Kind.READ, Reference.segment(1, 1), 0, read))
+                  .map(RawGuest::errno))
+          .containsOnly(Errno.EACCES);
+      assertThat(read).containsOnly(0);
+      assertThat(errno(liar.capability(hello, Rights.WRITE))).isEqualTo(Errno.EROFS);
+
+      liar.show(hello, own).orThrow();
+      assertThat(errno(liar.transfer(ObjectRequest.Kind.WRITE, hello, says.view(), read)))
+          .isEqualTo(Errno.EACCES);
+      assertThat(errno(liar.transfer(ObjectRequest.Kind.READ, hello, says.view() + 1, read)))
+          .isEqualTo(Errno.EACCES);
+      liar.transfer(ObjectRequest.Kind.READ, hello, says.view(), read).orThrow();
+    }
+
+    assertThat(read).asString().isEqualTo(Teams.HELLO);
+    for (String cause :
+        List.of(
+            "has shown no valid capability to read",
+            "has shown no valid capability to write",
+            "has shown a capability of another client",
+            "has shown a capability for another file",
+            "has shown a capability that no running MRC has signed",
+            "names a later view",
+            "has sent what only OSDs say")) {
+      Teams.saysOnce(teams.osd, "client liar " + cause);
+    }
+  }
+
+  @Test
+  void aGateRelaysWhatClientsMayAskAlone() throws IOException {
+    FileId root = teams.file("/");
+    try (RawGuest full = new RawGuest(teams.cluster.head(), teams.key("full", ""));
+        RawGuest team = new RawGuest(teams.cluster.head(), teamKey)) {
+      OsdId osd = OsdId.of(full.port().view().online(Role.OSD).getFirst().record().node());
+
+      assertThat(errno(full.<Done>ask(root, VolumeCommand.Destroy::new))).isEqualTo(Errno.EACCES);
+      assertThat(
+              errno(
+                  get(
+                      full.port()
+                          .<Done>askReplica(
+                              osd, teams.file("/secret"), ReplicaCommand.Delete::new))))
+          .isEqualTo(Errno.EACCES);
+      assertThat(
+              errno(
+                  get(
+                      team.port()
+                          .<Done>askDirectory(r -> new DirectoryCommand.RemoveVolume("other", r)))))
+          .isEqualTo(Errno.EACCES);
+      speakAtThePortOfTheCluster(team.security());
+    }
+
+    assertThat(get(teams.operator.volumes())).hasSize(2);
+    Teams.saysOnce(teams.head, "client team has a key for home:/a");
+    Teams.saysOnce(teams.head, "client team has sent what only nodes say to each other");
+    Teams.saysOnce(teams.head, "client full has sent what only nodes say to each other");
+  }
+
+  private void speakAtThePortOfTheCluster(Security as) throws IOException {
+    try (Socket socket = as.trust().context(as.key()).getSocketFactory().createSocket()) {
+      socket.connect(ClusterNode.socket(teams.cluster.head()));
+      socket.setSoTimeout((int) Teams.LIMIT.toMillis());
+      socket.getOutputStream().write("AKKA\1".getBytes(StandardCharsets.US_ASCII));
+      Eventually.holds(
+          "it is refused", Teams.LIMIT, () -> teams.head.output().contains("client team has sent"));
+    }
+  }
+
+  @Test
+  void aQuotaRefusesTheWriteAndShowsInDf() throws IOException {
+    Shell.run(mount, ALICE + "sh -c 'mkdir small && head -c 1048576 /dev/zero >small/before'");
+    assertThat(teams.output("has", "quota set home:/a/small --bytes 8MiB --files 5"))
+        .isEqualTo("home:/a/small has 1.0 MiB of 8.0 MiB, and 2 of 5 files");
+
+    assertThat(
+            Shell.attempt(mount, ALICE + "dd if=/dev/zero of=small/large bs=256k count=100")
+                .output())
+        .contains("error writing 'small/large': Disk quota exceeded")
+        .contains("28+0 records out");
+    assertThat(
+            Shell.run(mount, "df -k --output=size,avail,itotal,iavail small | tail -1")
+                .strip()
+                .split(" +", -1))
+        .containsExactly("8192", "0", "5", "2");
+    assertThat(Shell.attempt(mount, ALICE + "touch small/1 small/2 small/3").output())
+        .containsOnlyOnce("Disk quota exceeded");
+    assertThat(Shell.attempt(mount, ALICE + "truncate -s 9M small/1").output())
+        .contains("Disk quota exceeded");
+    assertThat(teams.output("NAME", "quota"))
+        .containsPattern("directory +8.0 MiB +8.0 MiB +5 +5  home:/a/small");
+
+    Shell.run(mount, ALICE + "mv small/large moved-out");
+
+    Eventually.holds(
+        "there is room again",
+        Teams.LIMIT,
+        () -> Shell.attempt(mount, ALICE + "cp small/before small/3").status() == 0);
+  }
+
+  @Test
+  void theAuditLogSaysWhoDidWhat() throws IOException {
+    Shell.run(
+        mount,
+        ALICE
+            + "sh -c 'mkdir seen && umask 077 && echo x >seen/f && mv seen/f seen/g && cat seen/g'");
+    Shell.attempt(mount, "cat seen/g");
+    Shell.run(mount, ALICE + "rm seen/g");
+
+    assertThat(teams.output("unlink", "audit home").replaceAll(" +", " "))
+        .containsSubsequence(
+            "team 2001 mkdir ok /a/seen",
+            "team 2001 create ok /a/seen/f",
+            "team - write ok /a/seen/f (size=2)",
+            "team 2001 rename ok /a/seen/f -> /a/seen/g",
+            "team 2001 open ok /a/seen/g (r)",
+            "team 65534 open EACCES /a/seen/g (r)",
+            "team 2001 unlink ok /a/seen/g");
+  }
+}

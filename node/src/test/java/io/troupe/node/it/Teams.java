@@ -1,0 +1,118 @@
+package io.troupe.node.it;
+
+import static io.troupe.node.it.RawGuest.get;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.gateway.client.TroupeClient;
+import io.troupe.gateway.client.TroupeFile;
+import io.troupe.gateway.client.TroupeVolume;
+import io.troupe.testkit.Eventually;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A closed cluster of two processes with volumes {@code home} and {@code other}, keys with limits,
+ * and mounts. In {@code home}:
+ *
+ * <pre>
+ *   /secret                root 0644
+ *   /a                     root 1777
+ *   /a/hello               root 0644
+ *   /a/private             2002 0700
+ *   /a/private/notes       2002 0644
+ * </pre>
+ */
+final class Teams implements AutoCloseable {
+  static final Duration LIMIT = Duration.ofMinutes(2);
+  static final String HELLO = "hello, team";
+
+  final ClosedCluster cluster;
+  final TroupeProcess head;
+  final TroupeProcess osd;
+  final TroupeClient operator;
+  final TroupeVolume home;
+  private final Path dir;
+  private final List<Path> mounts = new ArrayList<>();
+
+  Teams(Path dir) throws IOException {
+    this.dir = dir;
+    cluster = new ClosedCluster(dir);
+    try {
+      head = cluster.startHead("is running", "-Dtroupe.security=tls");
+      osd = cluster.node("osd", "--port 0 --join " + cluster.invite("osd"));
+      operator = cluster.connect(cluster.createClient("operator"));
+    } catch (IOException | RuntimeException | AssertionError e) {
+      cluster.close();
+      throw e;
+    }
+    VolumePolicy policy = new VolumePolicy(new StripingPolicy(1 << 20, 1), 0755, 0, 0);
+    get(operator.createVolume("home", policy, 1, 4));
+    get(operator.createVolume("other", policy));
+    home = get(operator.openVolume("home"));
+    write(home, "/secret", "not for the team");
+    get(home.makeDirectory("/a"));
+    get(home.setAttributes("/a", AttributeChange.NONE.withMode(01777)));
+    write(home, "/a/hello", HELLO);
+    get(home.as(2002, 2002).makeDirectory("/a/private"));
+    get(home.setAttributes("/a/private", AttributeChange.NONE.withMode(0700)));
+    write(home.as(2002, 2002), "/a/private/notes", "private");
+  }
+
+  static void write(TroupeVolume volume, String path, String text) {
+    try (TroupeFile file = get(volume.create(path))) {
+      get(file.write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)), 0));
+      get(file.flush());
+    }
+  }
+
+  FileId file(String path) {
+    return new FileId(home.id(), get(home.stat(path)).inode());
+  }
+
+  Path key(String name, String limits) throws IOException {
+    Path key = dir.resolve(name + ".pem");
+    cluster.verb("The key of", "client create %s --out %s %s".formatted(name, key, limits));
+    return key;
+  }
+
+  /** Open to all users of this machine. */
+  Path mount(Path key) throws IOException {
+    Shell.run(dir, "chmod 755 .");
+    Path mount = Files.createDirectory(dir.resolve("m" + mounts.size()));
+    mounts.add(mount);
+    cluster.stranger(
+        "Stop with", "mount home %s --node %s --key %s".formatted(mount, cluster.head(), key));
+    return mount;
+  }
+
+  /** All that a verb prints, up to a line that has the mark at least. */
+  String output(String mark, String words) throws IOException {
+    try (TroupeProcess verb = cluster.start(mark, words + " --node " + cluster.head())) {
+      Eventually.holds("it has ended", LIMIT, () -> !verb.isAlive());
+      verb.terminate();
+      return verb.output();
+    }
+  }
+
+  static void saysOnce(TroupeProcess node, String cause) {
+    Eventually.holds(cause, LIMIT, () -> node.output().contains(cause));
+    assertThat(node.output()).containsOnlyOnce(cause).doesNotContain("\tat ");
+  }
+
+  @Override
+  public void close() {
+    mounts.reversed().forEach(TroupeProcess::detach);
+    operator.close();
+    cluster.close();
+  }
+}
