@@ -82,6 +82,12 @@ public final class FaultsBench implements Callable<Integer> {
       description = "that applications keep open and write to (default: ${DEFAULT-VALUE})")
   private int openFiles = 1000;
 
+  @Option(
+      names = "--quota",
+      description =
+          "has the volume keep a quota over four partitions, which writers fill again and again; mounts defer nothing then")
+  private boolean quota;
+
   @Option(names = "--dir", description = "a directory on the disk to use (default: here)")
   private Path dir = Path.of("");
 
@@ -96,7 +102,27 @@ public final class FaultsBench implements Callable<Integer> {
     Outcomes outcomes = new Outcomes();
     boolean right = false;
     try (Cluster cluster = Cluster.start(Cluster.Layout.FOR_FAULTS, place)) {
-      cluster.run("mkvol", VOLUME, "--width", "2", "--replicas", "3", "--metadata-replicas", "3");
+      cluster.run(
+          "mkvol",
+          VOLUME,
+          "--width",
+          "2",
+          "--replicas",
+          "3",
+          "--metadata-replicas",
+          "3",
+          "--partitions",
+          quota ? "4" : "1");
+      if (quota) {
+        cluster.run(
+            "quota",
+            "set",
+            VOLUME,
+            "--group",
+            Integer.toString(QuotaWork.GROUP),
+            "--bytes",
+            Long.toString(QuotaWork.LIMIT_BYTES));
+      }
       cluster.mountByNode(VOLUME);
       cluster.mountFromOutside(VOLUME);
       right = run(cluster, outcomes, end);
@@ -136,6 +162,9 @@ public final class FaultsBench implements Callable<Integer> {
     applications.add(GitWork.start(inEach(cluster, "git").reversed(), thinks));
     applications.add(SharedWork.start(inEach(cluster, "shared"), Duration.ofMillis(think)));
     applications.add(BurstWork.start(inEach(cluster, "bursts"), Duration.ofMillis(think)));
+    if (quota) {
+      applications.add(QuotaWork.start(inEach(cluster, "quota"), Duration.ofSeconds(1)));
+    }
     Dice dice = new Dice(random, away);
     for (int round = 1; round <= rounds && System.nanoTime() - end < 0; round++) {
       TimeUnit.SECONDS.sleep(between);

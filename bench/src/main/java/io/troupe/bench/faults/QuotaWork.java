@@ -1,0 +1,123 @@
+package io.troupe.bench.faults;
+
+import io.troupe.bench.report.WrongResult;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.IntStream;
+
+/**
+ * Has writers in all mounts fill a quota of their group, looks how much they have got, and empties
+ * it again.
+ */
+final class QuotaWork extends Application {
+  static final long LIMIT_BYTES = 24 << 20;
+
+  /** Nobody else has this one. */
+  static final int GROUP = 4242;
+
+  private static final int WRITERS = 4;
+  private static final int WRITE_BYTES = 256 << 10;
+  private static final long SLACK_BYTES = 1 << 20;
+
+  /** Those of writers that a fault has ended count until the MRC has given their mount up. */
+  private static final Duration ROOM_COMES_BACK = Duration.ofMinutes(2);
+
+  private final List<Path> roots;
+  private long filledAt = System.nanoTime();
+
+  private QuotaWork(List<Path> roots, Duration thinks) {
+    super(roots.getFirst(), thinks);
+    this.roots = roots;
+  }
+
+  /**
+   * Begins to work in a new directory, whose group has the quota.
+   *
+   * @param roots as each mount has it
+   */
+  static QuotaWork start(List<Path> roots, Duration thinks) throws IOException {
+    Path root = Files.createDirectory(roots.getFirst());
+    Files.setAttribute(root, "unix:gid", GROUP);
+    Files.setAttribute(root, "unix:mode", 02755);
+    for (int i = 0; i < WRITERS; i++) {
+      Files.createDirectory(root.resolve("w" + i));
+    }
+    QuotaWork work = new QuotaWork(roots, thinks);
+    work.begin();
+    return work;
+  }
+
+  @Override
+  boolean isQuick() {
+    return false;
+  }
+
+  @Override
+  void reopen() {
+    filledAt = System.nanoTime();
+  }
+
+  @Override
+  void step() {
+    attempt("a quota", this::fill, () -> {}, () -> {});
+  }
+
+  private Path file(int writer) {
+    return roots.get(writer % roots.size()).resolve("w" + writer).resolve("f");
+  }
+
+  private void fill() throws IOException {
+    for (int i = 0; i < WRITERS; i++) {
+      Files.write(file(i), new byte[0]);
+    }
+    List<Future<Long>> writers;
+    try (ExecutorService threads = Executors.newFixedThreadPool(WRITERS)) {
+      writers =
+          IntStream.range(0, WRITERS).mapToObj(i -> threads.submit(() -> write(file(i)))).toList();
+    }
+    long written = 0;
+    for (Future<Long> writer : writers) {
+      if (writer.state() == Future.State.FAILED) {
+        throw new IOException(writer.exceptionNow());
+      }
+      written += writer.resultNow();
+    }
+    if (written >= LIMIT_BYTES - WRITERS * SLACK_BYTES) {
+      filledAt = System.nanoTime();
+    }
+    if (written > LIMIT_BYTES + WRITERS * SLACK_BYTES
+        || System.nanoTime() - filledAt > ROOM_COMES_BACK.toNanos()) {
+      throw new WrongResult(written + " bytes were written under a quota of " + LIMIT_BYTES);
+    }
+  }
+
+  /** Until it is refused; the close has to succeed. */
+  private static long write(Path file) throws IOException {
+    long written = 0;
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
+      try {
+        while (written <= 2 * LIMIT_BYTES) {
+          written += channel.write(ByteBuffer.allocate(WRITE_BYTES));
+        }
+      } catch (IOException e) {
+        if (!String.valueOf(e.getMessage()).contains("quota")) {
+          throw e;
+        }
+      }
+    }
+    return written;
+  }
+
+  /** Each step has compared. */
+  @Override
+  void compare(Path through) {}
+}

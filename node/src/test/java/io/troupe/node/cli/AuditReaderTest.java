@@ -1,0 +1,74 @@
+package io.troupe.node.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.access.Rights;
+import io.troupe.actors.audit.AuditEntry;
+import io.troupe.actors.audit.AuditPage;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.volume.Requester;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+final class AuditReaderTest {
+  private final List<List<AuditEntry>> logs = List.of(new ArrayList<>(), new ArrayList<>());
+  private final List<Long> lost = new ArrayList<>();
+  private int dropped;
+
+  private AuditReader reader() {
+    return new AuditReader(
+        logs.size(),
+        (partition, from) -> {
+          List<AuditEntry> log = logs.get(partition);
+          int first = (int) Math.max(from, partition == 0 ? dropped + 1 : 1);
+          return new AuditPage(
+              first, log.subList(first - 1, Math.min(log.size(), first + 1)), log.size() + 1);
+        },
+        lost::add);
+  }
+
+  private void note(int partition, int... seconds) {
+    Arrays.stream(seconds)
+        .forEach(
+            s ->
+                logs.get(partition)
+                    .add(
+                        AuditEntry.ofUse(Requester.UNKNOWN, 2, Rights.READ)
+                            .at(new FileTime(s, 0))));
+  }
+
+  private static List<Long> rest(AuditReader reader) throws InterruptedException {
+    List<Long> seconds = new ArrayList<>();
+    for (Optional<AuditEntry> e = reader.next(); e.isPresent(); e = reader.next()) {
+      seconds.add(e.get().at().seconds());
+    }
+    return seconds;
+  }
+
+  @Test
+  void mergesPartitionsByTimeAndGoesOnBehindACursor() throws InterruptedException {
+    note(0, 1, 4, 5, 6);
+    note(1, 2, 3, 7);
+    AuditReader first = reader();
+    assertThat(rest(first)).containsExactly(1L, 2L, 3L, 4L, 5L, 6L, 7L);
+
+    note(1, 8);
+    AuditReader second = reader();
+    second.goTo(first.cursor());
+
+    assertThat(rest(second)).containsExactly(8L);
+    assertThat(rest(first)).containsExactly(8L);
+  }
+
+  @Test
+  void saysHowManyWereDropped() throws InterruptedException {
+    note(0, 1, 2, 3);
+    dropped = 2;
+
+    assertThat(rest(reader())).containsExactly(3L);
+    assertThat(lost).containsExactly(2L);
+  }
+}
