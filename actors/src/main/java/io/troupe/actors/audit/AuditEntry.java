@@ -7,6 +7,7 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.CreatedFile;
+import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.ArrayList;
@@ -30,6 +31,9 @@ public record AuditEntry(
     String detail,
     int errno) {
   public static final int BEGUN = -1;
+
+  /** The detail of a rename after which each name leads to what the other did. */
+  public static final String EXCHANGE = "exchange";
 
   /** The place in this list is stored. */
   public enum Action {
@@ -77,13 +81,15 @@ public record AuditEntry(
       case VolumeCommand.Unlink c -> named(by, Action.UNLINK, c.parent(), c.name());
       case VolumeCommand.RemoveDirectory c -> named(by, Action.RMDIR, c.parent(), c.name());
       case VolumeCommand.Link c ->
-          between(by, Action.LINK, Target.of(c.inode()), new Target(c.newParent(), c.newName()));
+          between(
+              by, Action.LINK, Target.of(c.inode()), new Target(c.newParent(), c.newName()), "");
       case VolumeCommand.Rename c ->
           between(
               by,
               Action.RENAME,
               new Target(c.parent(), c.name()),
-              new Target(c.newParent(), c.newName()));
+              new Target(c.newParent(), c.newName()),
+              c.mode() == RenameMode.EXCHANGE ? EXCHANGE : "");
       case VolumeCommand.SetAttributes c ->
           Optional.of(c.change())
               .filter(change -> !change.isOfReader())
@@ -115,8 +121,10 @@ public record AuditEntry(
     return Optional.of(of(by, action, Target.of(inode), detail));
   }
 
-  private static Optional<AuditEntry> between(Requester by, Action action, Target from, Target to) {
-    return Optional.of(new AuditEntry(FileTime.EPOCH, by, action, from, Optional.of(to), "", 0));
+  private static Optional<AuditEntry> between(
+      Requester by, Action action, Target from, Target to, String detail) {
+    return Optional.of(
+        new AuditEntry(FileTime.EPOCH, by, action, from, Optional.of(to), detail, 0));
   }
 
   private static String describe(AttributeChange change) {
@@ -142,6 +150,7 @@ public record AuditEntry(
   public AuditEntry endedWith(Result<?> result) {
     return switch (result) {
       case Result.Failed<?> f -> endedWith(f.errno().code());
+      case Result.Ok<?>(CreatedFile found) when !found.created() -> of(by, Action.OPEN, target, "");
       case Result.Ok<?>(CreatedFile made) -> made(made.file().attributes().inode());
       case Result.Ok<?>(Attributes made) -> made(made.inode());
       case Result.Ok<?>(Long inode) -> made(inode);

@@ -11,6 +11,10 @@ import io.troupe.actors.serialization.Added;
 public record Caller(int uid, int gid, @Added int masked) {
   public static final Caller ROOT = new Caller(0, 0);
 
+  public Caller {
+    masked &= 0777; // it is added to a mode, which has a type and privileges, too
+  }
+
   /** Of whom no umask is known. */
   public Caller(int uid, int gid) {
     this(uid, gid, 0);

@@ -1,5 +1,7 @@
 package io.troupe.actors.volume;
 
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Name;
 
 /**
@@ -7,4 +9,9 @@ import io.troupe.actors.fs.Name;
  *
  * @param inode 0 for a name that was free
  */
-public record Sighting(long directory, Name name, long inode) {}
+public record Sighting(long directory, Name name, long inode) {
+  /** The answer where one does not hold any more. */
+  public static <T> Result<T> outdated() {
+    return Result.failed(Errno.EAGAIN, "a name has changed since that was allowed");
+  }
+}

@@ -134,7 +134,8 @@ public sealed interface VolumeCommand {
    * Has inodes of this partition count in a tree from now on; those that are gone are passed over.
    * Answered with how many did not before. E2BIG for one that lies in too many.
    *
-   * @param parent the directory in which they were found
+   * @param tree the root directory for none
+   * @param parent the directory in which they were found, which files note that do not know theirs
    * @param inodes at most {@link #MAX_ENCLOSED}
    */
   record Enclose(long tree, long parent, List<Long> inodes, ActorRef<Result<Integer>> replyTo)

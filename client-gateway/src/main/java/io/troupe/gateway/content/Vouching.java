@@ -31,42 +31,44 @@ public record Vouching(BooleanSupplier hasQuotas, Mrc mrc, Timer timer) {
 
   /** Then {@link #admits} is to be asked again; EDQUOT. */
   CompletionStage<Result<Done>> extend(OpenInode open, int truncateEpoch, long end) {
-    long until = timer.nanos() + PATIENCE.toNanos();
+    return extend(open, truncateEpoch, end, timer.nanos() + PATIENCE.toNanos());
+  }
+
+  private CompletionStage<Result<Done>> extend(
+      OpenInode open, int truncateEpoch, long end, long until) {
     return open.voucher()
         .extend(
             truncateEpoch,
             open.content().sizeBytes(),
             end,
-            wish -> ask(open.file(), wish, until),
-            timer::nanos);
+            wish -> ask(open.file(), wish),
+            timer::nanos)
+        .thenCompose(
+            answer -> {
+              if (!(answer instanceof Result.Failed<Done> f) || f.errno() != Errno.EBUSY) {
+                return CompletableFuture.completedFuture(answer);
+              }
+              if (timer.nanos() - until > 0) {
+                return CompletableFuture.completedFuture(Result.failed(Errno.EDQUOT, f.detail()));
+              }
+              giveBack(open, true); // else two would wait for what the other has to spare
+              CompletableFuture<Done> paused = new CompletableFuture<>();
+              timer.after(PAUSE, () -> paused.complete(Done.DONE));
+              return paused.thenCompose(done -> extend(open, truncateEpoch, end, until));
+            });
   }
 
-  private CompletionStage<Result<Voucher>> ask(FileId file, HeldVoucher.Wish wish, long until) {
-    CompletionStage<Result<Voucher>> asked =
-        mrc.about(file.inode())
-            .ask(
-                file.partition(),
-                r ->
-                    new VolumeCommand.Vouch(
-                        wish.writer(), wish.reachBytes(), wish.spareBytes(), r));
-    return asked.thenCompose(
-        answer -> {
-          if (!(answer instanceof Result.Failed<Voucher> f) || f.errno() != Errno.EBUSY) {
-            return CompletableFuture.completedFuture(answer);
-          }
-          if (timer.nanos() - until > 0) {
-            return CompletableFuture.completedFuture(Result.failed(Errno.EDQUOT, f.detail()));
-          }
-          CompletableFuture<Done> paused = new CompletableFuture<>();
-          timer.after(PAUSE, () -> paused.complete(Done.DONE));
-          return paused.thenCompose(done -> ask(file, wish, until));
-        });
+  private CompletionStage<Result<Voucher>> ask(FileId file, HeldVoucher.Wish wish) {
+    return mrc.about(file.inode())
+        .ask(
+            file.partition(),
+            r -> new VolumeCommand.Vouch(wish.writer(), wish.reachBytes(), wish.spareBytes(), r));
   }
 
   /** Called every second or so, and when a file is closed. Nobody waits for it. */
-  public void giveBack(OpenInode open, boolean isClosed) {
+  public void giveBack(OpenInode open, boolean atOnce) {
     open.voucher()
-        .giveBack(timer.nanos(), isClosed)
+        .giveBack(timer.nanos(), atOnce)
         .ifPresent(
             wish -> {
               CompletionStage<Result<Done>> unused =

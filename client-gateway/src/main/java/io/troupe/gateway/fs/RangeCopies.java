@@ -52,6 +52,7 @@ record RangeCopies(
     }
     if (Math.min(length, from.content().sizeBytes() - fromOffset) < LEAST_BYTES
         || mrc.isRelaxed() // it would not know that it has changed something
+        || cluster.isLimited() // the node would act in its own name
         || cluster.view().protocol() < Protocol.DELEGATIONS) {
       return CompletableFuture.completedFuture(byCaller());
     }

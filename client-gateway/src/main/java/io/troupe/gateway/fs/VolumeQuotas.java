@@ -2,6 +2,7 @@ package io.troupe.gateway.fs;
 
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
@@ -86,6 +87,23 @@ public final class VolumeQuotas {
         throw new FsException(Errno.EAGAIN, "others move files about in that directory; try again");
       }
     }
+    sync();
+  }
+
+  /**
+   * Has files note their directory that an earlier version has made: without that a gate cannot
+   * tell whether a user may get to them.
+   */
+  public void noteDirectories() {
+    var unused = record();
+    var unusedCount = walk(FileId.ROOT_INODE);
+    sync();
+  }
+
+  private void sync() {
+    record()
+        .partitionIds()
+        .forEach(partition -> await(mrc.<Done>ask(partition, VolumeCommand.Sync::new)));
   }
 
   /** How many were not in it. What is made in a directory that is, is so from the start. */

@@ -10,7 +10,6 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.AttributeRules;
 import io.troupe.actors.volume.RenameMode;
@@ -242,26 +241,7 @@ record ChangeScreening(Lookout lookout, OptionalInt uid) {
         from ->
             Steps.then(
                 leaving(who, c.newParent(), c.newName(), moves && c.mode() == RenameMode.EXCHANGE),
-                to -> {
-                  // Another partition does not look whether its name is as it was seen.
-                  boolean staysFree =
-                      c.mode() == RenameMode.REPLACE
-                          && to.stream().anyMatch(s -> s.inode() == 0)
-                          && PartitionId.numberOf(c.parent())
-                              != PartitionId.numberOf(c.newParent());
-                  return Steps.ok(
-                      new Passed(
-                          staysFree
-                              ? new VolumeCommand.Rename(
-                                  c.parent(),
-                                  c.name(),
-                                  c.newParent(),
-                                  c.newName(),
-                                  RenameMode.NO_REPLACE,
-                                  c.replyTo())
-                              : c,
-                          Stream.concat(from.stream(), to.stream()).toList()));
-                }));
+                to -> Steps.ok(new Passed(c, Stream.concat(from.stream(), to.stream()).toList()))));
   }
 
   private CompletionStage<Result<Passed>> setAttributes(

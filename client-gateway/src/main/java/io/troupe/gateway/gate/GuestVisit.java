@@ -7,8 +7,11 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Causes;
 import io.troupe.actors.security.Security;
@@ -25,7 +28,6 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -130,12 +132,12 @@ record GuestVisit(
     NodeId self = registry.self();
     switch (command) {
       case RelayCommand.ToDirectory c -> entities.tell(c.command());
-      case RelayCommand.ToReplica c -> entities.tell(c.osd(), c.file(), c.command());
+      case RelayCommand.ToReplica c -> toReplica(c, asker);
       case RelayCommand.Stay c -> asker.tell(Result.ok(sessions.stay(c, guest, tell)));
       case RelayCommand.ToVolume c -> toVolume(c.partition(), c.command(), asker);
       case RelayCommand.ToMember c -> toVolume(c.partition(), c.command(), asker);
       case RelayCommand.ToFile c -> {
-        Screening screening = screening(c.file().partition(), false);
+        Screening screening = screening(c.file().partition(), Optional.empty());
         pass(
             screening.screen(c.file().inode(), c.command()),
             passed -> entities.tell(self, c.file(), passed),
@@ -147,8 +149,31 @@ record GuestVisit(
     }
   }
 
+  /** Who asks an OSD asks again after ETIMEDOUT, not after EAGAIN. */
+  private void toReplica(RelayCommand.ToReplica c, ActorRef<Object> asker) {
+    Screening screening =
+        new Screening(new Lookout(guest, c.file().volume(), this::ofMaster, ways));
+    pass(
+        screening
+            .screen(c.file().inode(), c.command())
+            .thenApply(
+                r ->
+                    r instanceof Result.Failed<ReplicaCommand> f && f.errno() == Errno.EAGAIN
+                        ? Result.<ReplicaCommand>failed(Errno.ETIMEDOUT, f.detail())
+                        : r),
+        passed -> entities.tell(c.osd(), c.file(), passed),
+        c.file().partition(),
+        Optional::empty,
+        asker);
+  }
+
   private void toVolume(PartitionId partition, VolumeCommand command, ActorRef<Object> asker) {
-    Screening screening = screening(partition, command instanceof VolumeCommand.Relaxed);
+    Screening screening =
+        screening(
+            partition,
+            command instanceof VolumeCommand.Relaxed r
+                ? Optional.of(r.maxAge())
+                : Optional.empty());
     Supplier<Optional<AuditEntry>> entry =
         () ->
             command instanceof VolumeCommand.Once c
@@ -176,7 +201,7 @@ record GuestVisit(
   /** No capability is given of which the audit log does not know. */
   private void use(RelayCommand.Use use, ActorRef<Object> asker) {
     PartitionId partition = use.file().partition();
-    Screening screening = screening(partition, false);
+    Screening screening = screening(partition, Optional.empty());
     Supplier<Optional<AuditEntry>> entry =
         () ->
             Optional.of(
@@ -244,32 +269,40 @@ record GuestVisit(
   }
 
   /**
-   * @param isRelaxed this node's own records will do, as they will for the answer
+   * @param maxAge of this node's own records, where those will do for the answer
    */
-  private Screening screening(PartitionId asked, boolean isRelaxed) {
+  private Screening screening(PartitionId asked, Optional<Duration> maxAge) {
     return new Screening(
         new Lookout(
             guest,
             asked.volume(),
-            (file, name) -> {
-              Function<ActorRef<Result<Protection>>, VolumeCommand.Read> read =
-                  r -> new VolumeCommand.GetProtection(file.inode(), name, r);
-              if (file.partition().equals(asked)) {
-                return answered(
-                    entities.askHere(
-                        asked,
-                        r ->
-                            isRelaxed
-                                ? new VolumeCommand.Relaxed(
-                                    VolumeCommand.Relaxed.ANY_AGE, read.apply(r))
-                                : read.apply(r),
-                        LIMIT));
-              }
-              return registry.view().partition(file.partition()).isEmpty()
-                  ? Steps.failed(Errno.ENOENT, "")
-                  : answered(entities.ask(file.partition(), read::apply, LIMIT));
-            },
+            (file, name) ->
+                file.partition().equals(asked)
+                    ? ofThisNode(file, name, maxAge)
+                    : ofMaster(file, name),
             ways));
+  }
+
+  private CompletionStage<Result<Protection>> ofThisNode(
+      FileId file, Name name, Optional<Duration> maxAge) {
+    return answered(
+        entities.askHere(
+            file.partition(),
+            r -> {
+              VolumeCommand.Read read = new VolumeCommand.GetProtection(file.inode(), name, r);
+              return maxAge.isPresent() ? new VolumeCommand.Relaxed(maxAge.get(), read) : read;
+            },
+            LIMIT));
+  }
+
+  private CompletionStage<Result<Protection>> ofMaster(FileId file, Name name) {
+    return registry.view().partition(file.partition()).isEmpty()
+        ? Steps.failed(Errno.ENOENT, "")
+        : answered(
+            entities.ask(
+                file.partition(),
+                r -> new VolumeCommand.GetProtection(file.inode(), name, r),
+                LIMIT));
   }
 
   private static <T> CompletionStage<Result<T>> answered(CompletionStage<Result<T>> answer) {

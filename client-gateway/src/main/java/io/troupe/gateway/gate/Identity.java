@@ -34,6 +34,11 @@ record Identity(String name, IntPredicate users, IntPredicate groups) {
         : new Identity(Integer.toString(user), other -> other == user, all.gids()::reaches);
   }
 
+  /** Whether the key maps no such user. */
+  boolean isNobody() {
+    return name.equals(NOBODY.name);
+  }
+
   boolean isRoot() {
     return users.test(0);
   }

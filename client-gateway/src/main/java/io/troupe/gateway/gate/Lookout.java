@@ -10,6 +10,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.security.Bearer;
 import io.troupe.actors.volume.VolumeCommand;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 
@@ -45,9 +46,11 @@ record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways) {
             return Steps.denied(
                 "inode " + inode + " lies outside of " + grant().place().orElseThrow().label());
           }
-          return who.isRoot()
+          // Another user of the guest may have gone there first, and left its working directory.
+          Identity walker = who.isNobody() ? who : Identity.of(grant(), OptionalInt.empty());
+          return walker.isRoot()
               ? Steps.ok(found)
-              : above(who, found, 0).thenApply(way -> way.map(since -> found));
+              : above(walker, found, 0).thenApply(way -> way.map(since -> found));
         });
   }
 

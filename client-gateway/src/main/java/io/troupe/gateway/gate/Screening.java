@@ -12,7 +12,9 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.quota.Account;
+import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.volume.OpenCount;
 import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.Sighting;
 import io.troupe.actors.volume.VolumeCommand;
@@ -20,6 +22,7 @@ import io.troupe.gateway.relay.RelayCommand;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
@@ -78,6 +81,7 @@ record Screening(Lookout lookout) {
               ? Steps.ok(c)
               : Steps.denied("changes are watched with a key for the whole volume and all users");
       case VolumeCommand.OpenFile c -> seen(c.inode(), c, found -> true);
+      case VolumeCommand.Reopen c when !seesAll() -> reopen(c);
       case VolumeCommand.ClaimLocks c -> seen(c.inode(), c, this::mayLock);
       case VolumeCommand.TellLocks c -> seen(c.inode(), c, this::mayLock);
       case VolumeCommand.FindLock c -> seen(c.inode(), c, this::mayLock);
@@ -88,6 +92,49 @@ record Screening(Lookout lookout) {
               : ChangeScreening.readOnly();
       default -> Steps.ok(command);
     };
+  }
+
+  /** Without what could not be opened now. */
+  private CompletionStage<Result<VolumeCommand>> reopen(VolumeCommand.Reopen c) {
+    if (c.files().size() > VolumeCommand.MAX_REOPENED) {
+      return Steps.failed(Errno.EINVAL, c.files().size() + " files at a time");
+    }
+    List<CompletableFuture<Result<OpenCount>>> looks =
+        c.files().stream()
+            .map(
+                open ->
+                    seen(open.inode(), open, found -> !open.locks() || mayLock(found))
+                        .toCompletableFuture())
+            .toList();
+    return CompletableFuture.allOf(looks.toArray(CompletableFuture<?>[]::new))
+        .thenApply(
+            over -> {
+              List<Result<OpenCount>> all = looks.stream().map(CompletableFuture::join).toList();
+              return all.stream()
+                      .anyMatch(
+                          r ->
+                              r instanceof Result.Failed<OpenCount> f
+                                  && f.errno() != Errno.EACCES
+                                  && f.errno() != Errno.ENOENT)
+                  ? Result.failed(Errno.EAGAIN, "not all files could be looked at")
+                  : Result.ok(
+                      new VolumeCommand.Reopen(
+                          c.incarnation(),
+                          c.round(),
+                          c.session(),
+                          all.stream()
+                              .filter(r -> r instanceof Result.Ok<OpenCount>)
+                              .map(Result::orThrow)
+                              .toList(),
+                          c.replyTo()));
+            });
+  }
+
+  /** A sync tells nothing, and has to work without an MRC. */
+  CompletionStage<Result<ReplicaCommand>> screen(long inode, ReplicaCommand command) {
+    return command instanceof ReplicaCommand.Sync || command instanceof ReplicaCommand.SyncOf
+        ? Steps.ok(command)
+        : seen(inode, command, found -> true);
   }
 
   private boolean mayLock(Protection file) {

@@ -9,6 +9,7 @@ import io.troupe.actors.stream.Transfer;
 import io.troupe.gateway.ports.ClusterPort;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -82,10 +83,17 @@ public record ShowingIo(
                   held.seenBy().add(by);
                   return send(held, by);
                 }
-                if (isRefusal(shown)) {
+                // The OSD does not reach who has signed it: another MRC may serve by now.
+                Optional<String> unchecked =
+                    shown instanceof Result.Failed<Transfer> f && f.errno() == Errno.EAGAIN
+                        ? Optional.of(f.detail())
+                        : Optional.empty();
+                if (isRefusal(shown) || unchecked.isPresent()) {
                   io.capabilities.forget(held);
                 }
-                return CompletableFuture.completedFuture(shown);
+                return unchecked
+                    .map(why -> failed(Errno.ETIMEDOUT, why))
+                    .orElse(CompletableFuture.completedFuture(shown));
               });
     }
 

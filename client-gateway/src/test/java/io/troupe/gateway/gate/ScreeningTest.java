@@ -17,12 +17,15 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.security.Bearer;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.volume.OpenCount;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.Requester;
@@ -38,6 +41,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.RootActorPath;
@@ -178,6 +182,34 @@ final class ScreeningTest {
     nanos += Duration.ofSeconds(3).toNanos();
 
     assertThat(outcome(use(4, 1001, Rights.READ))).isEqualTo("EACCES");
+  }
+
+  @Test
+  void whatCouldNotBeOpenedIsNotOpenedAgain() {
+    put(2, ROOT, FileType.DIRECTORY.bits() | 0700, STRANGER, STRANGER, 0);
+    file(3, 2, 0666, STRANGER, STRANGER);
+    file(4, ROOT, 0600, STRANGER, STRANGER);
+    file(5, ROOT, 0600, OWN, OWN);
+    List<OpenCount> all =
+        LongStream.of(3, 4, 5, 6).mapToObj(inode -> new OpenCount(inode, 1, true)).toList();
+
+    VolumeCommand passed =
+        screening
+            .screen(
+                new VolumeCommand.Reopen(
+                    new Incarnation(new Epoch(1), 1), 1, nobody(), all, nobody()))
+            .toCompletableFuture()
+            .join()
+            .orThrow();
+
+    assertThat(((VolumeCommand.Reopen) passed).files())
+        .extracting(OpenCount::inode)
+        .containsExactly(5L);
+  }
+
+  @Test
+  void aUmaskHasNeitherTypeNorPrivileges() {
+    assertThat(new Caller(1, 1, 022022).masked()).isEqualTo(022);
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.troupe.mrc.across;
 
 import io.troupe.actors.across.Share;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.volume.Sighting;
 import io.troupe.mrc.namespace.Outcome;
 import java.util.List;
 import java.util.Optional;
@@ -41,6 +42,20 @@ record Plan(
   boolean followsNames() {
     return Stream.concat(promised.stream(), last.stream())
         .anyMatch(s -> s instanceof Share.Entry e && e.from() != 0);
+  }
+
+  /** Whether it expects of these names what was seen. */
+  boolean fits(List<Sighting> sightings) {
+    return Stream.concat(promised.stream(), last.stream())
+        .noneMatch(
+            share ->
+                share instanceof Share.Entry e
+                    && sightings.stream()
+                        .anyMatch(
+                            s ->
+                                s.directory() == e.directory()
+                                    && s.name().equals(e.name())
+                                    && s.inode() != e.from()));
   }
 
   /** The same, with everything promised first, also by the coordinator. */

@@ -4,6 +4,7 @@ import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.volume.Sighting;
 import io.troupe.mrc.delegation.Author;
 import io.troupe.mrc.namespace.Decision;
 import io.troupe.mrc.namespace.NamespaceChange;
@@ -49,6 +50,9 @@ final class Transaction {
 
   /** What was found is remembered for other attempts. */
   private boolean remembered;
+
+  /** A name is not as it was when the task was allowed: its client has to ask anew. */
+  private boolean isOutdated;
 
   private final List<Consumer<Result<Outcome.Value>>> answers = new ArrayList<>();
 
@@ -100,7 +104,7 @@ final class Transaction {
     // An attempt before may have been carried out while there was room.
     Function<NamespaceChange, Result<Outcome.Value>> possible =
         task.reclaims() || local.hasRoom()
-            ? task::apply
+            ? this::apply
             : n -> Result.failed(Errno.ENOSPC, "the MRC's disk is full");
     local.change(
         author(),
@@ -115,6 +119,7 @@ final class Transaction {
         },
         result -> {
           switch (result) {
+            case Result.Failed<Outcome.Value> f when isOutdated -> answer(f);
             case Result.Failed<Outcome.Value> f when f.errno() == Errno.EXDEV ->
                 planner.plan(task, this::planned);
             // It may have had nothing to do, and others have asked since: that has to be so then.
@@ -125,9 +130,19 @@ final class Transaction {
         });
   }
 
+  private List<Sighting> sightings() {
+    return attempt.map(Attempt::sightings).orElse(List.of());
+  }
+
+  private Result<Outcome.Value> apply(NamespaceChange n) {
+    isOutdated = !n.areAsSeen(sightings());
+    return isOutdated ? Sighting.outdated() : task.apply(n);
+  }
+
   private void planned(Result<Plan> planned) {
     switch (planned) {
       case Result.Failed<Plan> f -> ended(f.as());
+      case Result.Ok<Plan>(Plan plan) when !plan.fits(sightings()) -> answer(Sighting.outdated());
       case Result.Ok<Plan>(Plan plan) -> tryOut(plan);
     }
   }

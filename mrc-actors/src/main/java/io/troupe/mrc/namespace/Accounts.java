@@ -1,5 +1,7 @@
 package io.troupe.mrc.namespace;
 
+import static java.util.function.Predicate.not;
+
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -8,11 +10,14 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
+import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
 /**
@@ -26,6 +31,8 @@ public final class Accounts {
   private boolean hasLooked;
   private OptionalLong upTo = OptionalLong.empty();
   private Optional<Lack> lack = Optional.empty();
+  private Function<Account, Errno> refusals = account -> Errno.EDQUOT;
+  private final Set<Account> overdrawn = new HashSet<>();
 
   Accounts(PartitionId partition, Overlay overlay) {
     this.partition = partition;
@@ -112,9 +119,27 @@ public final class Accounts {
             .toList();
     before.ifPresent(a -> use(a, Amount.NONE.minus(amountOf(a)), -beyond(a, had)));
     after.ifPresent(a -> use(a, amountOf(a), beyond(a, left)));
+    if (before.isPresent() && after.isPresent()) {
+      Account.of(after.get()).stream()
+          .filter(not(Account.of(before.get())::contains))
+          .filter(this::isOverdrawn)
+          .forEach(overdrawn::add);
+    }
     if (left.size() < had.size()) {
       put(inode, left);
     }
+  }
+
+  private boolean isOverdrawn(Account account) {
+    Amount room = records.balance(account).room(partition.number() == 0);
+    return room.bytes() < 0 || room.files() < 0;
+  }
+
+  /** Those to which a chown has given more than they had room for here, since this was asked. */
+  public List<Account> takeOverdrawn() {
+    List<Account> found = List.copyOf(overdrawn);
+    overdrawn.clear();
+    return found;
   }
 
   private static boolean countAlike(Attributes a, Attributes b) {
@@ -188,7 +213,7 @@ public final class Accounts {
         lack = Optional.of(new Lack(account, b.taken().plus(wanted).within(missing)));
         return Optional.of(
             new Result.Failed<>(
-                Errno.EDQUOT,
+                refusals.apply(account),
                 account + " has used its quota of " + (missing.files() > 0 ? "files" : "bytes")));
       }
     }
@@ -212,12 +237,12 @@ public final class Accounts {
         .orElse(Long.MAX_VALUE);
   }
 
-  /** What was refused last. */
-  public Optional<Lack> lack() {
-    return lack;
+  /** How a lack is told from now on, EDQUOT being final. */
+  public void refuseWith(Function<Account, Errno> errno) {
+    refusals = errno;
   }
 
-  /** The same, which is forgotten then. */
+  /** What was refused last, which is forgotten then. */
   public Optional<Lack> takeLack() {
     Optional<Lack> found = lack;
     lack = Optional.empty();

@@ -261,12 +261,20 @@ record Creation(
         : Optional.empty();
   }
 
-  /** One more name, perhaps the first. */
-  static InodeRecord addLink(TreeChange tree, InodeRecord r, FileTime now) {
+  /**
+   * One more name, perhaps the first.
+   *
+   * @param directory that has it; 0 where that is not known
+   */
+  static InodeRecord addLink(TreeChange tree, InodeRecord r, long directory, FileTime now) {
     if (r.attributes().nlink() == 0) {
       tree.unmarkOrphan(r.attributes().inode());
     }
-    InodeRecord linked = r.linked(1, now).inDirectory(0);
+    InodeRecord named =
+        directory == 0
+            ? r.inDirectory(0)
+            : r.renamed(r.attributes().nlink() == 0 ? r.parent() : 0, directory);
+    InodeRecord linked = named.linked(1, now);
     tree.put(linked);
     return linked;
   }
@@ -298,7 +306,7 @@ record Creation(
     if (!tree.enter(newParent, newName, inode)) {
       return Result.failed(Errno.ENOSPC, "too many names of one hash");
     }
-    InodeRecord linked = addLink(tree, r, now);
+    InodeRecord linked = addLink(tree, r, newParent, now);
     tree.put(directory.touched(0, now));
     return Result.ok(linked.attributes());
   }

@@ -13,8 +13,8 @@ import java.util.OptionalLong;
 /**
  * An inode as it is stored.
  *
- * @param parent the directory that has it; of others than directories 0 where that is not known, as
- *     after a second name
+ * @param parent the directory that has it. Of a file with several names the sum of theirs, so that
+ *     the one which is left is known; 0 where that is not
  * @param pendingCut the size of a truncate that some OSDs may not have carried out
  * @param xlocs of a regular file
  * @param target of a symlink
@@ -46,9 +46,19 @@ record InodeRecord(
     return new InodeRecord(attributes, newParent, pendingCut, xlocs, target, newFileReplicas);
   }
 
-  /** After a rename. */
-  InodeRecord movedTo(long newParent) {
-    return parent == 0 ? this : inDirectory(newParent);
+  /** One of its names has come, gone or moved; 0 stands for no directory. */
+  InodeRecord renamed(long from, long to) {
+    return parent == 0 ? this : inDirectory(parent - from + to);
+  }
+
+  /** The same where only the directory is known that has the name now. */
+  InodeRecord movedTo(long to) {
+    return parent == 0 ? this : inDirectory(isDirectory() || attributes.nlink() == 1 ? to : 0);
+  }
+
+  /** 0 where it is not known, or there are several. */
+  long onlyDirectory() {
+    return isDirectory() || attributes.nlink() <= 1 ? parent : 0;
   }
 
   InodeRecord toCut(OptionalLong sizeBytes) {

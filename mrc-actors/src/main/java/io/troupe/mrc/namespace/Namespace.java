@@ -252,7 +252,7 @@ public final class Namespace {
                         new Protection(
                             r.attributes(),
                             now.xattr(inode, Acl.ACCESS).orElseGet(() -> new byte[0]),
-                            r.parent(),
+                            r.onlyDirectory(),
                             name.isValidEntry()
                                 ? now.dentry(inode, name).map(Dentry::inode).orElse(0L)
                                 : 0,

@@ -69,7 +69,7 @@ final class Removal {
     }
     tree.remove(parent, f.entry());
     tree.put(f.directory().touched(0, now));
-    dropLink(f.inode());
+    dropLink(f.inode(), parent);
     return Namespace.done();
   }
 
@@ -128,12 +128,16 @@ final class Removal {
     return Namespace.existing(tree, entry.get().inode()).map(r -> new Found(d, entry.get(), r));
   }
 
-  /** A name of something that is no directory is gone; with the last one it goes itself. */
-  void dropLink(InodeRecord r) {
+  /**
+   * A name of something that is no directory is gone; with the last one it goes itself.
+   *
+   * @param directory that had it; 0 where that is not known
+   */
+  void dropLink(InodeRecord r, long directory) {
     InodeRecord less = r.linked(-1, now);
     long inode = r.attributes().inode();
     if (less.attributes().nlink() > 0) {
-      tree.put(less);
+      tree.put(directory == 0 ? less.inDirectory(0) : less.renamed(directory, 0));
     } else if (r.attributes().isRegular()) {
       int marks = tree.marks(inode);
       if (r.pendingCut().isPresent() || mayBeOpen.test(inode) || (marks & Marks.HANDED) != 0) {

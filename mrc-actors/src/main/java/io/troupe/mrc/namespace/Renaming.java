@@ -117,7 +117,7 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
   private void arrive(long parent, long newParent, InodeRecord moved, int replacedDirectories) {
     boolean crosses = moved.isDirectory() && parent != newParent;
     InodeRecord m = moved.linked(0, now);
-    tree.put(m.movedTo(newParent));
+    tree.put(m.renamed(parent, newParent));
     if (parent == newParent) {
       tree.put(tree.inode(parent).orElseThrow().touched(-replacedDirectories, now));
     } else {
@@ -158,7 +158,7 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
     if (old.isDirectory()) {
       removal.removeInode(old);
     } else {
-      removal.dropLink(old);
+      removal.dropLink(old, newParent);
     }
     arrive(parent, newParent, moved, old.isDirectory() ? 1 : 0);
     return Namespace.done();
@@ -189,8 +189,8 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
     boolean crosses = parent != newParent;
     InodeRecord a2 = a.linked(0, now);
     InodeRecord b2 = b.linked(0, now);
-    tree.put(a2.movedTo(newParent));
-    tree.put(b2.movedTo(parent));
+    tree.put(a2.renamed(parent, newParent));
+    tree.put(b2.renamed(newParent, parent));
     int change = crosses ? (b.isDirectory() ? 1 : 0) - (a.isDirectory() ? 1 : 0) : 0;
     tree.put(tree.inode(parent).orElseThrow().touched(change, now));
     if (crosses) {

@@ -3,6 +3,7 @@ package io.troupe.mrc.namespace;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.List;
 import java.util.stream.Stream;
@@ -18,12 +19,16 @@ record Trees(TreeChange tree) {
     if (inodes.size() > VolumeCommand.MAX_ENCLOSED) {
       return Result.failed(Errno.EINVAL, inodes.size() + " inodes at a time");
     }
+    List<InodeRecord> found =
+        inodes.stream().distinct().flatMap(inode -> tree.inode(inode).stream()).toList();
+    if (top == FileId.ROOT_INODE) {
+      found.stream()
+          .filter(Trees::lacksDirectory)
+          .forEach(r -> tree.putUnseen(r.inDirectory(parent)));
+      return Result.ok(0);
+    }
     List<InodeRecord> outside =
-        inodes.stream()
-            .distinct()
-            .flatMap(inode -> tree.inode(inode).stream())
-            .filter(r -> !r.attributes().trees().contains(top))
-            .toList();
+        found.stream().filter(r -> !r.attributes().trees().contains(top)).toList();
     if (outside.stream().anyMatch(r -> r.attributes().trees().size() >= Attributes.MAX_TREES)) {
       return Result.failed(
           Errno.E2BIG,
@@ -35,8 +40,12 @@ record Trees(TreeChange tree) {
       Attributes a = r.attributes();
       InodeRecord inside =
           r.with(a.withTrees(Stream.concat(a.trees().stream(), Stream.of(top)).sorted().toList()));
-      tree.put(r.parent() == 0 && a.nlink() == 1 ? inside.inDirectory(parent) : inside);
+      tree.put(lacksDirectory(r) ? inside.inDirectory(parent) : inside);
     }
     return Result.ok(outside.size());
+  }
+
+  private static boolean lacksDirectory(InodeRecord r) {
+    return r.parent() == 0 && r.attributes().nlink() == 1;
   }
 }

@@ -3,6 +3,7 @@ package io.troupe.mrc.volume;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Lent;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.lsm.StoreException;
@@ -58,6 +59,9 @@ final class Batches {
   interface Lender {
     /** Answers later, once: the change is tried anew then. */
     void find(Lack lack, Consumer<Lent.Verdict> answer);
+
+    /** The partition has taken more than it had, by a chown: the others are to have that less. */
+    void settle(Account account);
   }
 
   /** What batches have to know of open files, and tell. */

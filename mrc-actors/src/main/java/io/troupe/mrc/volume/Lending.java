@@ -15,9 +15,11 @@ import io.troupe.mrc.namespace.QuotaRecords;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -29,6 +31,9 @@ import java.util.stream.IntStream;
  * that.
  */
 final class Lending implements Batches.Lender {
+  /** A recursive chown is settled in few rounds. */
+  private static final Duration SETTLING = Duration.ofMillis(200);
+
   private final int self;
   private final int partitions;
   private final QuotaRecords records;
@@ -40,6 +45,8 @@ final class Lending implements Batches.Lender {
 
   /** Who waits for the same as somebody has asked the first partition for. */
   private final Map<Lack, List<Consumer<Lent.Verdict>>> borrowing = new HashMap<>();
+
+  private final Set<Account> overdrawn = new HashSet<>();
 
   /**
    * @param partitions how many the volume has
@@ -68,6 +75,28 @@ final class Lending implements Batches.Lender {
             borrow(lack, answer);
           }
         });
+  }
+
+  @Override
+  public void settle(Account account) {
+    if (overdrawn.add(account)) {
+      around.later(
+          SETTLING,
+          () -> {
+            overdrawn.remove(account);
+            commit(
+                n -> new Lack(account, n.accounts().records().balance(account).taken()),
+                unknown -> {},
+                lack ->
+                    find(
+                        lack,
+                        verdict -> {
+                          if (verdict == Lent.Verdict.UNKNOWN) {
+                            settle(account);
+                          }
+                        }));
+          });
+    }
   }
 
   // ---- the others
@@ -133,12 +162,10 @@ final class Lending implements Batches.Lender {
                                 lent.verdict() == Lent.Verdict.GIVEN
                                     ? lent
                                     : new Lent(lent.total(), otherwise))));
-    if (next.containsKey(c.account())) {
-      collect(c.account(), afterAll);
-      return;
-    }
+    // What a round has just collected is not to be spared out again.
+    int spareParts = next.containsKey(c.account()) ? 0 : 2 * partitions;
     commit(
-        n -> n.loans().lend(c, 2 * partitions),
+        n -> n.loans().lend(c, spareParts),
         failed,
         lent -> {
           if (lent.verdict() == Lent.Verdict.GIVEN) {
@@ -224,10 +251,10 @@ final class Lending implements Batches.Lender {
     private void end(Lent.Verdict verdict) {
       List<Consumer<Lent.Verdict>> later =
           Optional.ofNullable(next.remove(account)).orElse(List.of());
-      waiting.forEach(w -> w.accept(verdict));
       if (!later.isEmpty()) {
         new Round(account, later).begin();
       }
+      waiting.forEach(w -> w.accept(verdict));
     }
   }
 

@@ -47,12 +47,12 @@ final class Oversight {
     return change.around(
         (n, inner) -> {
           if (!n.areAsSeen(sightings)) {
-            return Result.failed(Errno.EAGAIN, "a name has changed since that was allowed");
+            return Sighting.outdated();
           }
           Result<T> result = inner.get();
           if (!(result instanceof Result.Failed<T> f) || !NamespaceChange.isInterim(f.errno())) {
             entry.ifPresent(e -> n.audit(e.endedWith(result)));
-          } else if (f.errno() == Errno.EXDEV) {
+          } else if (f.errno() == Errno.EXDEV && !(command instanceof VolumeCommand.CreateFile)) {
             entry.ifPresent(e -> n.audit(e.endedWith(AuditEntry.BEGUN)));
           }
           return result;

@@ -233,8 +233,9 @@ final class QueuedChange<T> {
       Runnable again) {
     Function<NamespaceChange, Result<T>> possible =
         room == Room.THERE || reclaims
-            ? n -> frame.apply(n, () -> withinQuotas(n))
+            ? n -> frame.apply(n, () -> change.apply(n))
             : n -> room.refusal();
+    namespace.accounts().refuseWith(this::refusal);
     // An attempt before may have been carried out while there was room.
     Result<T> result =
         asked.isPresent()
@@ -243,6 +244,7 @@ final class QueuedChange<T> {
     List<Long> subjects = namespace.ended();
     List<Long> looks = namespace.takeLooks();
     Optional<Lack> lack = namespace.accounts().takeLack();
+    List<Account> overdrawn = namespace.accounts().takeOverdrawn();
     if (yields && grants.holdsBack(author, looks, again)) {
       return Optional.empty();
     }
@@ -261,6 +263,7 @@ final class QueuedChange<T> {
     grants.changing(subjects);
     return Optional.of(
         () -> {
+          overdrawn.forEach(lender::settle);
           Executor recalled =
               isInterim(result)
                   ? Runnable::run
@@ -269,18 +272,13 @@ final class QueuedChange<T> {
         });
   }
 
-  private Result<T> withinQuotas(NamespaceChange n) {
-    Result<T> result = change.apply(n);
-    Optional<Lent.Verdict> verdict = n.accounts().lack().map(lack -> verdicts.get(lack.account()));
-    if (verdict.equals(Optional.of(Lent.Verdict.UNKNOWN))) {
-      return Result.failed(
-          Errno.EAGAIN, "a partition that may have room of a quota does not answer");
-    }
-    return waitsForVouchers
-            && verdict.equals(Optional.of(Lent.Verdict.NOT_YET))
-            && result instanceof Result.Failed<T> f
-        ? Result.failed(Errno.EBUSY, f.detail())
-        : result;
+  /** A lack is final only once all partitions have said that they have no room. */
+  private Errno refusal(Account account) {
+    return switch (verdicts.getOrDefault(account, Lent.Verdict.UNKNOWN)) {
+      case UNKNOWN, GIVEN -> Errno.EAGAIN;
+      case NOT_YET -> waitsForVouchers ? Errno.EBUSY : Errno.EDQUOT;
+      case REFUSED -> Errno.EDQUOT;
+    };
   }
 
   private static boolean isInterim(Result<?> result) {

@@ -78,14 +78,35 @@ final class TreesAndAccountsTest {
   }
 
   @Test
-  void aFileKnowsItsDirectoryUntilItHasTwo() {
+  void aFileWithOneNameKnowsItsDirectory() {
     long file = fileIn(ROOT, A);
+    long other = volume.directory("other");
 
     volume.done(n -> n.rename(ROOT, A, tree, A, RenameMode.REPLACE));
-    assertThat(volume.namespace().protection(file, Name.NONE).orThrow().parent()).isEqualTo(tree);
+    assertThat(directoryOf(file)).isEqualTo(tree);
 
     volume.done(n -> n.link(file, ROOT, B));
-    assertThat(volume.namespace().protection(file, Name.NONE).orThrow().parent()).isZero();
+    volume.done(n -> n.rename(ROOT, B, other, B, RenameMode.REPLACE));
+    assertThat(directoryOf(file)).isZero();
+
+    volume.done(n -> n.unlink(tree, A));
+    assertThat(directoryOf(file)).isEqualTo(other);
+  }
+
+  @Test
+  void soDoesOneThatHadNoneOrIsOfAnEarlierVersion() {
+    long unnamed = fileIn(ROOT, Name.NONE);
+    long old = volume.file("old");
+    assertThat(directoryOf(old)).isZero();
+
+    volume.done(n -> n.link(unnamed, tree, A));
+    volume.done(n -> n.enclose(ROOT, ROOT, List.of(old, tree)));
+
+    assertThat(List.of(directoryOf(unnamed), directoryOf(old))).containsExactly(tree, ROOT);
+  }
+
+  private long directoryOf(long file) {
+    return volume.namespace().protection(file, Name.NONE).orThrow().parent();
   }
 
   @Test

@@ -25,6 +25,7 @@ import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.Voucher;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.MetadataDurability;
@@ -159,9 +160,46 @@ final class QuotaSim {
     faults();
     runUntil(() -> busy == 0 && now > faultsEnd + FORGOTTEN_MILLIS);
 
+    if (random.nextBoolean() && used().files() < LIMIT.files()) {
+      giveAway(any(directories), files);
+    }
     fill(any(directories), any(files));
 
     assertThat(used()).as("all that there is").isEqualTo(LIMIT);
+  }
+
+  /** All bytes that are left come by a chown, of which the other partitions have to hear. */
+  private void giveAway(long directory, List<Long> files) {
+    long gift =
+        this.<Attributes>now(
+                directory,
+                r ->
+                    new VolumeCommand.MakeNode(
+                        directory, name(), FileType.REGULAR.bits(), 0, Caller.ROOT, r))
+            .orThrow()
+            .inode();
+    truncate(gift, LIMIT.bytes() - used().bytes()).orThrow();
+    this.<Attributes>now(
+            gift,
+            r -> new VolumeCommand.SetAttributes(gift, AttributeChange.NONE.withUid(USER.uid()), r))
+        .orThrow();
+    long settled = now + 1_000;
+    runUntil(() -> now > settled);
+    files.forEach(file -> isOverQuota(truncate(file, size(file) + 1)));
+  }
+
+  private long size(long file) {
+    return node(file).namespace().attributes(file).orThrow().sizeBytes();
+  }
+
+  private Result<FileDescription> truncate(long file, long size) {
+    return now(file, r -> new VolumeCommand.BeginTruncate(file, size, Optional.empty(), 0, r));
+  }
+
+  private static void isOverQuota(Result<?> result) {
+    assertThat(result)
+        .isInstanceOfSatisfying(
+            Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.EDQUOT));
   }
 
   private void fill(long directory, long file) {
@@ -169,14 +207,9 @@ final class QuotaSim {
     for (int i = 0; i < left.files(); i++) {
       this.<Attributes>now(directory, r -> fifo(directory, name(), r)).orThrow();
     }
-    long size = node(file).namespace().attributes(file).orThrow().sizeBytes() + left.bytes();
-    this.<FileDescription>now(
-            file, r -> new VolumeCommand.BeginTruncate(file, size, Optional.empty(), 0, r))
-        .orThrow();
+    truncate(file, size(file) + left.bytes()).orThrow();
     for (long each : directories) {
-      assertThat(this.<Attributes>now(each, r -> fifo(each, name(), r)))
-          .isInstanceOfSatisfying(
-              Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.EDQUOT));
+      isOverQuota(this.<Attributes>now(each, r -> fifo(each, name(), r)));
     }
   }
 
@@ -246,8 +279,7 @@ final class QuotaSim {
 
     /** What a partition has vouched for may be lost with its power, and the writes with it. */
     private void write() {
-      long end =
-          node(file).namespace().attributes(file).orThrow().sizeBytes() + 1 + random.nextInt(150);
+      long end = size(file) + 1 + random.nextInt(150);
       long incarnation = node(file).life.incarnation.number();
       VolumeCommand.Writer asking = new VolumeCommand.Writer(file, id, ++number);
       long spare = random.nextInt(300);

@@ -86,7 +86,11 @@ final class AuditPaths {
     if (e.makes()) {
       name(e.to().get().inode(), e.target());
     } else if (e.action() == AuditEntry.Action.RENAME) {
-      Optional.ofNullable(inodes.remove(e.target())).ifPresent(inode -> name(inode, e.to().get()));
+      Optional<Long> moved = Optional.ofNullable(inodes.remove(e.target()));
+      Optional.ofNullable(inodes.remove(e.to().get()))
+          .filter(other -> e.detail().equals(AuditEntry.EXCHANGE))
+          .ifPresent(other -> name(other, e.target()));
+      moved.ifPresent(inode -> name(inode, e.to().get()));
     } else if (!names.containsKey(e.target().inode())) {
       name(e.target().inode(), e.to().get());
     }

@@ -2,6 +2,9 @@ package io.troupe.node.cli;
 
 import io.troupe.actors.access.Grant;
 import io.troupe.actors.access.IdMap;
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.gateway.client.TroupeVolume;
 import java.util.Optional;
 import java.util.function.Supplier;
@@ -80,9 +83,12 @@ final class GrantOptions {
       return Optional.empty();
     }
     Optional<Grant.Place> place = Optional.empty();
-    if (volume != null) {
+    if (volume != null || who.isPresent()) {
       try (Outside troupe = cluster.get()) {
-        place = Optional.of(place(troupe, VolumePath.parse(volume)));
+        place = volume == null ? place : Optional.of(place(troupe, VolumePath.parse(volume)));
+        if (who.isPresent() && place.filter(p -> p.root() != FileId.ROOT_INODE).isEmpty()) {
+          noteDirectories(troupe, place.map(Grant.Place::volume));
+        }
       }
     }
     return Optional.of(new Grant(rights == Mode.RW, place, who, false));
@@ -112,6 +118,18 @@ final class GrantOptions {
           opened.id(),
           root,
           label.length() > LONGEST_LABEL ? label.substring(0, LONGEST_LABEL) : label);
+    }
+  }
+
+  /** Of that volume, or of all. */
+  private static void noteDirectories(Outside troupe, Optional<VolumeId> only)
+      throws InterruptedException {
+    for (VolumeRecord v : troupe.ask(troupe.client()::volumes)) {
+      if (v.state() == VolumeRecord.State.ACTIVE && only.orElse(v.id()).equals(v.id())) {
+        try (TroupeVolume opened = troupe.await(troupe.client().openVolume(v.name()))) {
+          opened.quotas().noteDirectories();
+        }
+      }
     }
   }
 }

@@ -43,6 +43,7 @@ final class Teams implements AutoCloseable {
   final TroupeVolume home;
   private final Path dir;
   private final List<Path> mounts = new ArrayList<>();
+  private final List<TroupeProcess> servers = new ArrayList<>();
 
   Teams(Path dir) throws IOException {
     this.dir = dir;
@@ -90,9 +91,15 @@ final class Teams implements AutoCloseable {
     Shell.run(dir, "chmod 755 .");
     Path mount = Files.createDirectory(dir.resolve("m" + mounts.size()));
     mounts.add(mount);
-    cluster.stranger(
-        "Stop with", "mount home %s --node %s --key %s".formatted(mount, cluster.head(), key));
+    servers.add(
+        cluster.stranger(
+            "Stop with", "mount home %s --node %s --key %s".formatted(mount, cluster.head(), key)));
     return mount;
+  }
+
+  /** The process of that. */
+  TroupeProcess lastMounted() {
+    return servers.getLast();
   }
 
   /** All that a verb prints, up to a line that has the mark at least. */

@@ -125,7 +125,7 @@ public final class Capabilities {
                     responder.ok(MemorySegment.NULL, 0);
                   } else if (secret instanceof Result.Failed<byte[]> f
                       && f.errno() != Errno.ENOENT) {
-                    responder.failed(Errno.EACCES, f.detail());
+                    responder.failed(Errno.EAGAIN, f.detail());
                   } else {
                     refuse(
                         guest, "has shown a capability that no running MRC has signed", responder);
