@@ -1,19 +1,30 @@
 package io.troupe.sharding.security;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigRenderOptions;
 import io.troupe.actors.security.Key;
 import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.security.Mode;
 import io.troupe.actors.security.Security;
+import io.troupe.sharding.ClusterNode;
+import java.io.File;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Predicate;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * How a user's programs find the key of a node that the same user runs on this machine: it leaves
@@ -23,17 +34,21 @@ public final class LocalNodes {
   /** Where a node with role dir issues keys; it says so itself. */
   public static final String OFFICE = "troupe.tls.office";
 
-  private static final String DIRECTORY = "troupe.tls.local-nodes";
+  private static final String SUFFIX = ".conf";
+
+  /** Nothing else is taken from such a file: root reads those of the user of the package. */
+  private static final List<String> KEYS =
+      List.of(Mode.KEY, KeyFile.KEY, KeyFile.AUTHORITIES, KeyFile.PASSWORD, OFFICE);
 
   private LocalNodes() {}
 
-  /** Whether it is there or not. */
+  /** Where a node of this process leaves it. */
   public static Path file(Config config, String hostPort) {
-    String set = config.getString(DIRECTORY);
-    String xdg = Optional.ofNullable(System.getenv("XDG_CONFIG_HOME")).orElse("");
-    Path base = xdg.isEmpty() ? Path.of(System.getProperty("user.home"), ".config") : Path.of(xdg);
-    Path directory = set.equals("auto") ? base.resolve("troupe").resolve("nodes") : Path.of(set);
-    return directory.resolve(hostPort.replaceAll("[^A-Za-z0-9.-]", "_") + ".conf");
+    return PointerPlaces.own(config).resolve(name(hostPort));
+  }
+
+  private static String name(String hostPort) {
+    return hostPort.replaceAll("[^A-Za-z0-9.-]", "_") + SUFFIX;
   }
 
   /** What a node puts into it. */
@@ -61,13 +76,70 @@ public final class LocalNodes {
       return config;
     }
     return nodes.stream()
-        .map(node -> file(config, node))
-        .filter(Files::isReadable)
-        .map(file -> ConfigFactory.parseFile(file.toFile()))
-        .map(found -> (mode.isPresent() ? found.withoutPath(Mode.KEY) : found).withFallback(config))
-        .filter(all -> KeyFile.of(all).filter(key -> Files.exists(key.path())).isPresent())
+        .flatMap(node -> left(config, name(node)::equals).stream())
         .findFirst()
+        .or(() -> nodes.stream().flatMap(node -> byAnotherName(config, node).stream()).findFirst())
+        .map(found -> (mode.isPresent() ? found.withoutPath(Mode.KEY) : found).withFallback(config))
         .orElse(config);
+  }
+
+  /** Files outlast their nodes, so that who listens there now has to say which is meant. */
+  private static Optional<Config> byAnotherName(Config config, String node) {
+    String ending = name(node.substring(node.lastIndexOf(':')));
+    List<Config> atPort = left(config, name -> name.endsWith(ending));
+    return !atPort.isEmpty() && isHere(node) && Probe.look(node) instanceof Probe.Seen.Closed seen
+        ? atPort.stream().filter(found -> has(found, seen::isOf)).findFirst()
+        : Optional.empty();
+  }
+
+  /** The settings of the nodes that issue keys and have such a one, the last started first. */
+  public static List<Config> offices(Config config, Predicate<Key> key) {
+    return left(config, name -> name.endsWith(SUFFIX)).stream()
+        .filter(found -> !found.getString(OFFICE).isEmpty() && has(found, key))
+        .toList();
+  }
+
+  /** Whether that is an address of this machine. */
+  public static boolean isHere(String hostPort) {
+    InetAddress host = ClusterNode.socket(hostPort).getAddress();
+    try {
+      return host != null
+          && (host.isLoopbackAddress() || NetworkInterface.getByInetAddress(host) != null);
+    } catch (SocketException e) {
+      return false;
+    }
+  }
+
+  private static boolean has(Config found, Predicate<Key> key) {
+    try {
+      return key.test(KeyFile.of(found).orElseThrow().read());
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /** What the files of such names say whose keys are still there, the newest first. */
+  private static List<Config> left(Config config, Predicate<String> name) {
+    record Left(File file, long at) {}
+    return PointerPlaces.all(config).stream()
+        .flatMap(place -> Stream.ofNullable(place.toFile().listFiles()).flatMap(Arrays::stream))
+        .filter(file -> name.test(file.getName()))
+        .map(file -> new Left(file, file.lastModified()))
+        .sorted(Comparator.comparingLong(Left::at).reversed())
+        .flatMap(left -> read(left.file()).stream())
+        .filter(found -> KeyFile.of(found).filter(key -> Files.exists(key.path())).isPresent())
+        .toList();
+  }
+
+  private static Optional<Config> read(File file) {
+    try {
+      Config all = ConfigFactory.parseFile(file);
+      return Optional.of(
+          ConfigFactory.parseMap(
+              KEYS.stream().collect(Collectors.toMap(key -> key, all::getString)), file.getPath()));
+    } catch (ConfigException e) {
+      return Optional.empty();
+    }
   }
 
   /**

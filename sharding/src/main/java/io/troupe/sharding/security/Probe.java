@@ -1,15 +1,24 @@
 package io.troupe.sharding.security;
 
 import io.troupe.actors.security.Causes;
+import io.troupe.actors.security.Key;
 import io.troupe.actors.security.Security;
 import io.troupe.actors.security.Trust;
+import io.troupe.sharding.ClusterNode;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
+import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.net.UnknownHostException;
+import java.security.cert.X509Certificate;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
+import org.agrona.CloseHelper;
 
 /** Finds out whether keys are why a node says nothing. Blocks for some seconds. */
 public final class Probe {
@@ -17,12 +26,92 @@ public final class Probe {
 
   private Probe() {}
 
+  /** Who is at an address. */
+  public sealed interface Seen {
+    /**
+     * Nobody, or not yet.
+     *
+     * @param why for people
+     */
+    record Nobody(String why) implements Seen {}
+
+    /** Somebody who knows no TLS. */
+    record Open() implements Seen {}
+
+    /**
+     * Somebody with a key.
+     *
+     * @param shown its certificates, not verified; none where they have expired
+     */
+    record Closed(List<X509Certificate> shown) implements Seen {
+      /** Whether it claims to be of the cluster of that key. */
+      public boolean isOf(Key key) {
+        return !shown.isEmpty()
+            && key.authorities().stream()
+                .map(X509Certificate::getSubjectX500Principal)
+                .anyMatch(shown.getLast().getIssuerX500Principal()::equals);
+      }
+    }
+  }
+
+  /** Hangs up on seeing a certificate, so that the other side has nobody to refuse and to log. */
+  public static Seen look(String hostPort) {
+    Socket plain = new Socket();
+    List<X509Certificate> shown = new ArrayList<>();
+    Trust trust =
+        new Trust(
+            chain -> {
+              shown.addAll(chain);
+              CloseHelper.quietClose(plain);
+              return List.of();
+            },
+            bearer -> false);
+    try (plain) {
+      plain.connect(ClusterNode.socket(hostPort), (int) LIMIT.toMillis());
+      plain.setSoTimeout((int) LIMIT.toMillis());
+      SSLSocketFactory sockets = trust.context(Optional.empty()).getSocketFactory();
+      try (SSLSocket tls = (SSLSocket) sockets.createSocket(plain, null, plain.getPort(), true)) {
+        tls.setSSLParameters(Trust.parameters());
+        tls.startHandshake();
+      }
+      throw new IllegalStateException(hostPort + " was believed without an authority");
+    } catch (IOException e) {
+      if (trust.refusal().isPresent()) {
+        return new Seen.Closed(List.copyOf(shown));
+      }
+      boolean isThere = plain.isConnected();
+      return switch (e) {
+        case UnknownHostException u -> new Seen.Nobody("the name has no address");
+        case ConnectException c -> new Seen.Nobody("no process listens there");
+        case SocketTimeoutException t when isThere ->
+            new Seen.Nobody("is no node, or stands still");
+        default -> isThere ? new Seen.Open() : new Seen.Nobody("cannot be reached");
+      };
+    }
+  }
+
+  /** Lets a closed node refuse this process, so that its log tells of it, too. */
+  public static void callWithoutKey(String hostPort) {
+    Trust any = new Trust(chain -> chain, bearer -> false);
+    try (Call call = Call.to(hostPort, any, Optional.empty(), LIMIT)) {
+      call.socket().startHandshake();
+      var unused = call.socket().getInputStream().read();
+    } catch (IOException refused) {
+      // As it should be.
+    }
+  }
+
   /**
    * Empty where they are not.
    *
    * @param withoutKey what helps who has none
    */
   public static Optional<String> whyRefused(String hostPort, Security security, String withoutKey) {
+    if (security.key().isEmpty()) {
+      return look(hostPort) instanceof Seen.Closed
+          ? Optional.of(hostPort + " lets nobody in without a key; " + withoutKey)
+          : Optional.empty();
+    }
     Trust trust = security.trust();
     try (Call call = Call.to(hostPort, trust, security.key(), LIMIT)) {
       call.socket().startHandshake();
@@ -34,10 +123,7 @@ public final class Probe {
       return Optional.empty();
     } catch (IOException e) {
       if (trust.refusal().isPresent()) {
-        return Optional.of(
-            security.key().isEmpty()
-                ? hostPort + " lets nobody in without a key; " + withoutKey
-                : hostPort + " is not believed: " + trust.refusal().get());
+        return Optional.of(hostPort + " is not believed: " + trust.refusal().get());
       }
       if (trust.hasAdmitted()) {
         return Optional.of("at " + hostPort + " " + Causes.NOT_TAKEN);

@@ -1,0 +1,101 @@
+package io.troupe.sharding.security;
+
+import com.typesafe.config.Config;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.stream.Stream;
+
+/** The directories in which nodes leave the files of {@link LocalNodes}. */
+final class PointerPlaces {
+  private static final String KEY = "troupe.tls.local-nodes";
+  private static final String AUTO = "auto";
+
+  /** As troupe@.service has it. For its user and root, who mounts what such nodes serve. */
+  private static final Path OF_UNITS = Path.of("/var/lib/troupe/.config");
+
+  private static final Path SELF = Path.of("/proc/self");
+  private static final Set<PosixFilePermission> PRIVATE =
+      PosixFilePermissions.fromString("rwx------");
+
+  private PointerPlaces() {}
+
+  /** Where this process writes: among the temporary files for a user without a writable home. */
+  static Path own(Config config) {
+    if (!config.getString(KEY).equals(AUTO)) {
+      return Path.of(config.getString(KEY));
+    }
+    Path usual = nodes(xdg().orElseGet(PointerPlaces::home));
+    return canBeWritten(usual) ? usual : temporary(tmp(), true).orElse(usual);
+  }
+
+  /** Where it looks; mount(8) and cron have another environment than a shell. */
+  static List<Path> all(Config config) {
+    if (!config.getString(KEY).equals(AUTO)) {
+      return List.of(own(config));
+    }
+    return Stream.concat(
+            Stream.concat(xdg().stream(), Stream.of(home(), OF_UNITS))
+                .filter(Path::isAbsolute)
+                .map(PointerPlaces::nodes),
+            temporary(tmp(), false).stream())
+        .distinct()
+        .toList();
+  }
+
+  private static Optional<Path> xdg() {
+    return Optional.ofNullable(System.getenv("XDG_CONFIG_HOME"))
+        .map(Path::of)
+        .filter(Path::isAbsolute);
+  }
+
+  /** Below "?" for a user whom the system does not know. */
+  private static Path home() {
+    return Path.of(System.getProperty("user.home"), ".config");
+  }
+
+  private static Path tmp() {
+    return Path.of(System.getProperty("java.io.tmpdir"));
+  }
+
+  private static Path nodes(Path base) {
+    return base.resolve("troupe").resolve("nodes");
+  }
+
+  private static boolean canBeWritten(Path directory) {
+    Path there = directory;
+    while (there != null && !Files.exists(there)) {
+      there = there.getParent();
+    }
+    return directory.isAbsolute()
+        && there != null
+        && Files.isDirectory(there)
+        && Files.isWritable(there);
+  }
+
+  /** Empty unless it is this user's alone: anybody may have made one of that name. */
+  static Optional<Path> temporary(Path below, boolean makes) {
+    try {
+      Path directory = below.resolve("troupe-nodes-" + Files.getAttribute(SELF, "unix:uid"));
+      if (makes) {
+        Files.createDirectories(directory, PosixFilePermissions.asFileAttribute(PRIVATE));
+      }
+      PosixFileAttributes is =
+          Files.readAttributes(directory, PosixFileAttributes.class, LinkOption.NOFOLLOW_LINKS);
+      return is.isDirectory()
+              && is.owner().equals(Files.getOwner(SELF))
+              && is.permissions().equals(PRIVATE)
+          ? Optional.of(directory)
+          : Optional.empty();
+    } catch (IOException e) {
+      return Optional.empty();
+    }
+  }
+}
