@@ -27,7 +27,7 @@ final class AtOffice {
     String office = config.getString(LocalNodes.OFFICE);
     if (office.isEmpty()) {
       throw new CommandFailure(
-          "no node that issues keys is known at %s: run this where one with role dir and troupe.security = tls runs, with --node and its address, or --config DATA/access.conf"
+          "no node that issues keys is known at %s: run this where one with role dir of a closed cluster runs, with --node and its address, or --config DATA/access.conf"
               .formatted(address));
     }
     Security security = LocalNodes.security(config);

@@ -59,7 +59,7 @@ final class NodeCommand implements Callable<Integer> {
       names = "--seed",
       paramLabel = "HOST[:PORT]",
       description =
-          "a node to join the cluster through; repeatable; none: this node begins a cluster")
+          "a node to join the cluster through; repeatable; none: this node begins a cluster, a closed one. A closed one on another machine takes --join")
   private List<String> seeds = new ArrayList<>();
 
   @Option(names = "--host", paramLabel = "HOST", description = "address that others reach it by")

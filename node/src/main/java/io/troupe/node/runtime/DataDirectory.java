@@ -31,6 +31,7 @@ import org.slf4j.LoggerFactory;
  *   node.id        the node's uuid as text, written once
  *   node.lock      locked while a process owns the directory
  *   format         see {@link DataFormat}
+ *   first-start    until the node was a member of a cluster, see {@link FirstStart}
  *   lsm/           the LSM store: journal, metadata, object index
  *   lsm/owner      whose that is, see {@link Owner}
  *   objects/       the object store's segments
@@ -193,11 +194,20 @@ public final class DataDirectory implements AutoCloseable {
     }
     return new DataParts(
         name,
-        part(
-            root.resolve("lsm"),
-            f -> f.equals("CURRENT") || f.endsWith(".sst") || f.startsWith("wal-")),
+        store(root),
         part(root.resolve("objects"), f -> f.startsWith("segment-")),
         Files.exists(root.resolve(Peers.ADDRESSES)) || Files.exists(root.resolve(Peers.CLUSTER)));
+  }
+
+  /** Whether a store was ever opened there. */
+  static boolean hasStore(Path root) throws IOException {
+    return store(root).filled();
+  }
+
+  private static Part store(Path root) throws IOException {
+    return part(
+        root.resolve("lsm"),
+        f -> f.equals("CURRENT") || f.endsWith(".sst") || f.startsWith("wal-"));
   }
 
   private static Part part(Path path, Predicate<String> isContent) throws IOException {

@@ -27,13 +27,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * How a node that starts comes by its key: it has it from earlier, is given one by its settings,
- * fetches one with a token, or begins a cluster and its authority.
+ * fetches one with a token that it was given or has asked for itself, or begins a cluster and its
+ * authority. It goes without where it was in an open cluster, or its {@link Seeds} are open.
  */
 final class Enrolment {
   private static final Logger LOG = LoggerFactory.getLogger(Enrolment.class);
@@ -55,6 +55,11 @@ final class Enrolment {
   private final NodeId node;
   private final KeyFile own;
   private final KeyFile authority;
+  private final FirstStart first;
+  private final Seeds seeds;
+
+  /** What {@link #mode} has got of the seeds, for {@link #key}. */
+  private Optional<Token> invitation = Optional.empty();
 
   Enrolment(NodeOptions options, Path root, NodeId node) {
     this.options = options;
@@ -62,6 +67,8 @@ final class Enrolment {
     this.node = node;
     this.own = KeyFile.of(options.config()).orElse(new KeyFile(root.resolve(KEY)));
     this.authority = new KeyFile(root.resolve(AUTHORITY));
+    this.first = new FirstStart(root);
+    this.seeds = new Seeds(options);
   }
 
   KeyFile file() {
@@ -80,19 +87,46 @@ final class Enrolment {
     return KeyFile.of(options.config()).isPresent();
   }
 
-  /** A node that has lost its key does not go on without. */
-  Mode mode() {
-    boolean hasHadKey =
-        Stream.of(KEY, AUTHORITY, LEDGER).anyMatch(f -> Files.exists(root.resolve(f)));
-    Mode mode =
-        Mode.of(options.config())
-            .orElse(hasHadKey || isGiven() || options.token().isPresent() ? Mode.TLS : Mode.NONE);
-    if (options.token().isPresent() && (mode == Mode.NONE || isGiven())) {
+  /** To be asked before the store is opened; a new node may wait for its seeds here. */
+  Mode mode() throws IOException {
+    Optional<Mode> told = Mode.of(options.config());
+    if (options.token().isPresent() && (told.equals(Optional.of(Mode.NONE)) || isGiven())) {
       throw new IllegalArgumentException(
           "--join fetches a key: it goes neither with %s = none nor with %s"
               .formatted(Mode.KEY, KeyFile.KEY));
     }
-    return mode;
+    boolean isNew = first.begin();
+    if (first.founds() && (told.equals(Optional.of(Mode.NONE)) || isGiven() || !beginsAlone())) {
+      forgetFounding();
+    }
+    if (told.isPresent()) {
+      return told.get();
+    }
+    if (isGiven() || options.token().isPresent() || has(KEY) || has(AUTHORITY)) {
+      return Mode.TLS;
+    }
+    if (isNew && !beginsAlone()) {
+      invitation = seeds.invitation();
+    }
+    // A node that has lost its key does not go on without.
+    return invitation.isPresent() || has(LEDGER) || (isNew && beginsAlone()) ? Mode.TLS : Mode.NONE;
+  }
+
+  private boolean has(String file) {
+    return Files.exists(root.resolve(file));
+  }
+
+  private boolean beginsAlone() throws IOException {
+    return options.roles().contains(Role.DIR) && options.token().isEmpty() && seeds.areNone();
+  }
+
+  /** A first start has made an authority and broken off, and this one is not to begin with that. */
+  private void forgetFounding() throws IOException {
+    for (String file : List.of(KEY, LEDGER, AUTHORITY)) {
+      Files.deleteIfExists(root.resolve(file));
+    }
+    DurableFile.syncDirectory(root);
+    first.founds(false);
   }
 
   Optional<Authority> authority() throws IOException {
@@ -115,11 +149,14 @@ final class Enrolment {
     // That of a node which was given up is not the key of who has its place.
     Optional<Key> key =
         found.filter(k -> k.bearer().filter(h -> h.name().equals(node.toString())).isPresent());
-    if (options.token().isPresent()) {
-      requireSameCluster(options.token().get(), found);
-      key = invited(options.token().get(), key);
+    Optional<Token> token =
+        options.token().isPresent() ? options.token() : ownInvitation(found, key);
+    if (token.isPresent()) {
+      requireSameCluster(token.get(), found);
+      key = invited(token.get(), key);
     }
-    if (key.isEmpty() && beginsAuthority()) {
+    if (key.isEmpty() && !has(AUTHORITY) && !has(LEDGER) && beginsAlone()) {
+      first.founds(true);
       authority.write(Authority.found(Instant.now()).key());
       LOG.info("event=authority-made file={}", authority.path());
     }
@@ -135,11 +172,19 @@ final class Enrolment {
                         .formatted(INVITE))));
   }
 
-  private boolean beginsAuthority() {
-    return options.roles().contains(Role.DIR)
-        && options.seeds().isEmpty()
-        && Files.notExists(authority.path())
-        && Files.notExists(root.resolve(LEDGER));
+  /**
+   * A node that was never given a token needs none later either: for more roles, after a long time,
+   * or in the place of one that was given up.
+   */
+  private Optional<Token> ownInvitation(Optional<Key> found, Optional<Key> key) {
+    boolean fits =
+        key.filter(Enrolment::isValid)
+            .flatMap(Key::bearer)
+            .filter(h -> h.roles().containsAll(options.roles()))
+            .isPresent();
+    return found.isEmpty() || fits || has(AUTHORITY)
+        ? invitation
+        : seeds.invitation(local -> local.authorities().equals(found.get().authorities()));
   }
 
   /** Who has the authority needs nobody, however long it was away. */

@@ -24,16 +24,8 @@ final class ListenAddress {
    * @throws IOException if no node can listen there
    */
   static String of(Config config, List<String> seeds, List<String> peers) throws IOException {
-    String host = config.getString("troupe.node.host");
+    String host = host(config, seeds, peers);
     int port = config.getInt("troupe.node.port");
-    if (host.equals("auto")) {
-      host =
-          named(seeds, port)
-              .orElseGet(
-                  () ->
-                      ClusterNode.hostTowards(
-                          Stream.concat(seeds.stream(), peers.stream()).toList()));
-    }
     InetSocketAddress address = new InetSocketAddress(host, port);
     if (address.isUnresolved()) {
       throw new IOException("the host name " + host + " has no address (--host)");
@@ -47,6 +39,24 @@ final class ListenAddress {
       throw new IOException(why(address.getAddress(), host, port), e);
     }
     return host;
+  }
+
+  /** Those of the seeds of a new node that are not the node itself, by whichever name. */
+  static List<String> others(Config config, List<String> seeds) throws IOException {
+    InetSocketAddress own =
+        new InetSocketAddress(host(config, seeds, List.of()), config.getInt("troupe.node.port"));
+    return seeds.stream().filter(seed -> !ClusterNode.socket(seed).equals(own)).toList();
+  }
+
+  private static String host(Config config, List<String> seeds, List<String> peers)
+      throws IOException {
+    String host = config.getString("troupe.node.host");
+    return host.equals("auto")
+        ? named(seeds, config.getInt("troupe.node.port"))
+            .orElseGet(
+                () ->
+                    ClusterNode.hostTowards(Stream.concat(seeds.stream(), peers.stream()).toList()))
+        : host;
   }
 
   /**

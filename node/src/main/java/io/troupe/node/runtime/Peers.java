@@ -72,6 +72,11 @@ final class Peers implements ClusterMemory {
             .collect(toSet());
   }
 
+  /** Whether any of the files is there. */
+  static boolean wasMember(Path directory) {
+    return Stream.of(ADDRESSES, CLUSTER, OWN).anyMatch(f -> Files.exists(directory.resolve(f)));
+  }
+
   private static String address(String line) {
     return line.endsWith(GONE) ? line.substring(0, line.length() - GONE.length()) : line;
   }
@@ -89,6 +94,7 @@ final class Peers implements ClusterMemory {
   @Override
   public void learned(UUID id) throws IOException {
     DurableFile.write(directory, CLUSTER, id + "\n");
+    new FirstStart(directory).end();
   }
 
   List<String> read() throws IOException {

@@ -52,7 +52,9 @@ final class OsdUndrainTest {
   void takesADrainBackAndMayBeSaidTwice() throws Exception {
     Config config =
         Configuration.load(
-            Optional.empty(), Map.of("troupe.node.port", "0"), ConfigFactory.empty());
+            Optional.empty(),
+            Map.of("troupe.node.port", "0", "troupe.security", "none"),
+            ConfigFactory.empty());
     try (NodeRuntime node =
         NodeRuntime.start(new NodeOptions(EnumSet.allOf(Role.class), dir, List.of(), config))) {
       NodeId osd = status(node).record().node();

@@ -27,7 +27,7 @@ final class ClosingTest {
     Path settings = Files.writeString(dir.resolve("mount.conf"), "");
     String osdPort = "--roles osd --port " + FreePort.find();
     try (ClosedCluster cluster = new ClosedCluster(dir)) {
-      TroupeProcess head = cluster.startHead("is running", "");
+      TroupeProcess head = cluster.startHead("is running", "-Dtroupe.security=none");
       String osdIs = osdPort + " --seed " + cluster.head();
       TroupeProcess osd = cluster.node("osd", osdIs);
       cluster.verb("volume home", "mkvol home");

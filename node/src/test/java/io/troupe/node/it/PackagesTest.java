@@ -26,11 +26,6 @@ final class PackagesTest {
 
   private static final String JDK = "TROUPE_JAVA_HOME=" + System.getProperty("java.home");
 
-  /** Of whoever uses the packages. */
-  private static final String ENVIRONMENT =
-      "env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin "
-          + (Boolean.getBoolean("troupe.test.long") ? "" : JDK + " ");
-
   @TempDir Path dir;
   private Path mount = Path.of("");
 
@@ -48,6 +43,12 @@ final class PackagesTest {
                 dir.resolve("packages")));
   }
 
+  /** Of whoever uses the packages. */
+  private String environment() {
+    return "env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin XDG_CONFIG_HOME=%s %s"
+        .formatted(dir.resolve("config"), Boolean.getBoolean("troupe.test.long") ? "" : JDK + " ");
+  }
+
   @AfterEach
   void detach() {
     TroupeProcess.detach(mount);
@@ -56,7 +57,7 @@ final class PackagesTest {
   @Test
   void installRunMountAndGo() throws Exception {
     Shell.run(dir, "mkdir opt && tar -C opt -xzf packages/troupe-*-linux-*.tar.gz");
-    assertThat(Shell.run(dir, ENVIRONMENT + "opt/troupe-*/bin/troupe --version"))
+    assertThat(Shell.run(dir, environment() + "opt/troupe-*/bin/troupe --version"))
         .startsWith("troupe ")
         .doesNotContain("not packaged");
 
@@ -67,20 +68,20 @@ final class PackagesTest {
     try (TroupeProcess node =
         TroupeProcess.start(
             "is running",
-            ENVIRONMENT
+            environment()
                 + root.resolve("usr/bin/troupe")
                 + " node --roles dir,mrc,osd --data "
                 + dir.resolve("data")
                 + " --port "
                 + port)) {
       String source = "127.0.0.1:" + port + "/home";
-      Shell.run(root, ENVIRONMENT + "usr/bin/troupe mkvol home --node 127.0.0.1:" + port);
+      Shell.run(root, environment() + "usr/bin/troupe mkvol home --node 127.0.0.1:" + port);
 
-      assertThat(Shell.attempt(root, ENVIRONMENT + "sbin/mount.troupe " + source + "s " + mount))
+      assertThat(Shell.attempt(root, environment() + "sbin/mount.troupe " + source + "s " + mount))
           .isEqualTo(new Shell.Outcome(32, "mount.troupe: no volume homes\n"));
       Shell.run(
           root,
-          ENVIRONMENT + "sbin/mount.troupe " + source + " " + mount + " -o rw,noexec,_netdev");
+          environment() + "sbin/mount.troupe " + source + " " + mount + " -o rw,noexec,_netdev");
       Files.writeString(mount.resolve("a"), "kept");
       assertThat(Shell.run(dir, "findmnt -no SOURCE,OPTIONS " + mount))
           .startsWith(source + " rw,")
@@ -88,7 +89,7 @@ final class PackagesTest {
       Shell.run(dir, "umount " + mount);
       endsItsProcess(source);
 
-      Shell.run(root, ENVIRONMENT + "sbin/mount.troupe " + source + " " + mount + " -o ro");
+      Shell.run(root, environment() + "sbin/mount.troupe " + source + " " + mount + " -o ro");
       assertThat(Shell.run(dir, "cat mount/a")).isEqualTo("kept");
       assertThat(Shell.attempt(dir, "touch mount/a").output()).contains("Read-only file system");
       Shell.run(dir, "umount " + mount);
@@ -136,13 +137,14 @@ final class PackagesTest {
         dir,
         """
         wanted=root/etc/systemd/system/multi-user.target.wants
-        mkdir -p $wanted
+        mkdir -p $wanted root/var/lib/troupe/.config/troupe/nodes
         ln -s /lib/systemd/system/troupe@.service $wanted/troupe@a.service
         """);
 
     assertThat(Shell.run(dir, dpkg("--purge troupe"))).contains("leaves the data");
 
     assertThat(kept).exists();
+    assertThat(kept.resolveSibling(".config")).doesNotExist();
     assertThat(Shell.run(dir, "find root -path root/var -prune -o -name '*troupe*' -print"))
         .isEmpty();
   }

@@ -72,6 +72,7 @@ final class ReadmeExampleTest {
     assertThat(projects.java("client", "Hello"))
         .contains("Troupe needs the JVM option " + OPENS)
         .doesNotContain("Hello, Troupe!");
+    String keys = TroupeProcess.localNodes(dir);
     List<String> node =
         List.of(
             "node",
@@ -80,15 +81,16 @@ final class ReadmeExampleTest {
             "--data",
             dir.resolve("data").toString(),
             "--port",
-            "2551");
+            "2551",
+            keys);
     try (TroupeProcess troupe = TroupeProcess.start("is running", node)) {
-      TroupeProcess.start("volume home", List.of("mkvol", "home")).close();
-      TroupeProcess.start("volume safe", List.of("mkvol", "safe", "--durability", "always"))
+      TroupeProcess.start("volume home", List.of("mkvol", "home", keys)).close();
+      TroupeProcess.start("volume safe", List.of("mkvol", "safe", "--durability", "always", keys))
           .close();
-      assertThat(TroupeProcess.start("{", List.of("lsvol", "--json")).readyLine())
+      assertThat(TroupeProcess.start("{", List.of("lsvol", "--json", keys)).readyLine())
           .contains("\"durability\":\"always\"", "\"durability\":\"interval\"");
 
-      assertThat(projects.java("client", "Hello", OPENS).lines()).contains("Hello, Troupe!");
+      assertThat(projects.java("client", "Hello", OPENS, keys).lines()).contains("Hello, Troupe!");
 
       troupe.terminate();
     }

@@ -32,6 +32,7 @@ final class TroupeProcess implements AutoCloseable {
   private static final long STOP_SECONDS = 30;
   private static final long TRAINING_SECONDS = 300;
   private static final Duration OUTPUT_LIMIT = Duration.ofSeconds(5);
+  private static final String LOCAL_NODES = "-Dtroupe.tls.local-nodes=";
   private static final String JAR = System.getProperty("troupe.test.jar", "");
 
   private final Process process;
@@ -81,7 +82,21 @@ final class TroupeProcess implements AutoCloseable {
     command.addAll(options);
     command.addAll(List.of("-cp", classPath, "io.troupe.node.Main"));
     command.addAll(args);
+    if (List.of("node", "up").contains(args.getFirst()) && !isAboutKeys(args)) {
+      command.add("-Dtroupe.security=none");
+    }
     return command;
+  }
+
+  /** Other nodes are open: they start faster, and leave nothing in the home directory. */
+  private static boolean isAboutKeys(List<String> args) {
+    return args.stream()
+        .anyMatch(a -> a.startsWith(LOCAL_NODES) || a.startsWith("-Dtroupe.security="));
+  }
+
+  /** The option with which a node is as closed as by default, and others find its key. */
+  static String localNodes(Path dir) {
+    return LOCAL_NODES + dir.resolve("local-nodes");
   }
 
   /**

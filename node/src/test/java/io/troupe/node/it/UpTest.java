@@ -47,12 +47,13 @@ final class UpTest {
   void keepsATreeThroughACleanStop() throws IOException {
     Path tree = SampleTree.make(dir.resolve("tree"), 300, 7);
 
-    try (TroupeProcess p = up()) {
+    try (TroupeProcess p = up(TroupeProcess.localNodes(dir))) {
+      assertThat(dir.resolve("data/authority.pem")).as("closed without being told").exists();
       Shell.run(dir, "cp -a tree mnt/tree && diff -r --no-dereference tree mnt/tree");
       assertThat(p.terminate()).isIn(0, 143);
     }
     assertThat(Files.readString(Path.of("/proc/self/mounts"))).doesNotContain(mount.toString());
-    try (TroupeProcess p = up()) {
+    try (TroupeProcess p = up(TroupeProcess.localNodes(dir))) {
       SampleTree.assertSame(tree, mount.resolve("tree"));
       p.terminate();
     }

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 final class EnrolmentTest {
   private static final Map<String, String> TLS = Map.of(Mode.KEY, "tls");
+  private static final Map<String, String> NONE = Map.of(Mode.KEY, "none");
 
   private final NodeId node = new NodeId(UUID.randomUUID());
 
@@ -42,20 +43,91 @@ final class EnrolmentTest {
     return of(node, keys, Set.of(Role.DIR));
   }
 
-  @Test
-  void aNodeIsOpenUntilItIsToldAndThenStaysClosedWithTheSameKey() throws IOException {
-    assertThat(first(Map.of()).mode()).isEqualTo(Mode.NONE);
+  private void opensStore() throws IOException {
+    Files.writeString(Files.createDirectories(dir.resolve("lsm")).resolve("CURRENT"), "");
+  }
 
-    Key key = first(TLS).key();
+  private void becomesMember() throws IOException {
+    opensStore();
+    new Peers(dir).learned(UUID.randomUUID());
+  }
+
+  @Test
+  void aNodeThatBeginsAloneIsClosedAndKeepsItsKey() throws IOException {
+    assertThat(first(Map.of()).mode()).isEqualTo(Mode.TLS);
+    Key key = first(Map.of()).key();
+    becomesMember();
 
     assertThat(first(Map.of()).mode()).isEqualTo(Mode.TLS);
     assertThat(first(Map.of()).key()).isEqualTo(key);
   }
 
   @Test
+  void soIsOneThatIsItsOwnOnlySeed() throws IOException {
+    Enrolment alone = of(node, Map.of(), Set.of(Role.DIR), "127.0.0.1:2551");
+
+    assertThat(alone.mode()).isEqualTo(Mode.TLS);
+    assertThat(alone.key().bearer()).isPresent();
+  }
+
+  @Test
+  void aMemberOfAnOpenClusterIsOpenUntilItIsTold() throws IOException {
+    assertThat(first(NONE).mode()).isEqualTo(Mode.NONE);
+    becomesMember();
+    assertThat(first(Map.of()).mode()).isEqualTo(Mode.NONE);
+    Files.delete(dir.resolve(Peers.CLUSTER));
+    assertThat(first(Map.of()).mode()).isEqualTo(Mode.NONE);
+
+    first(TLS).key();
+
+    assertThat(first(Map.of()).mode()).isEqualTo(Mode.TLS);
+  }
+
+  @Test
+  void soIsAStoreOfAVersionThatNotedNoCluster() throws IOException {
+    opensStore();
+
+    assertThat(first(Map.of()).mode()).isEqualTo(Mode.NONE);
+  }
+
+  @Test
+  void aFirstStartThatBrokeOffLeavesNoNodeOpen() throws IOException {
+    assertThat(first(NONE).mode()).isEqualTo(Mode.NONE);
+    opensStore();
+
+    assertThat(first(Map.of()).mode()).isEqualTo(Mode.TLS);
+  }
+
+  @Test
+  void norClosed() throws IOException {
+    assertThat(first(Map.of()).mode()).isEqualTo(Mode.TLS);
+    first(Map.of()).key();
+    opensStore();
+
+    assertThat(first(NONE).mode()).isEqualTo(Mode.NONE);
+    becomesMember();
+
+    assertThat(first(Map.of()).mode()).isEqualTo(Mode.NONE);
+  }
+
+  @Test
+  void theAuthorityOfAMemberOutlastsAnyCommandLine() throws IOException {
+    first(Map.of()).mode();
+    Key key = first(Map.of()).key();
+    becomesMember();
+
+    first(NONE).mode();
+    Enrolment seeded = of(node, Map.of(), Set.of(Role.DIR), "127.0.0.1:1");
+
+    assertThat(seeded.mode()).isEqualTo(Mode.TLS);
+    assertThat(seeded.key()).isEqualTo(key);
+    assertThat(seeded.authority()).isPresent();
+  }
+
+  @Test
   void onlyTheFirstNodeMakesAnAuthority() {
     assertThatThrownBy(() -> of(node, TLS, Set.of(Role.OSD)).key()).hasMessageContaining("--join");
-    assertThatThrownBy(() -> of(node, TLS, Set.of(Role.DIR), "head").key())
+    assertThatThrownBy(() -> of(node, TLS, Set.of(Role.DIR), "127.0.0.1:1").key())
         .hasMessageContaining("--join");
     assertThat(dir).isEmptyDirectory();
   }
@@ -80,6 +152,7 @@ final class EnrolmentTest {
   void aKeyThatIsRefusedDoesNotCloseANode(@TempDir Path elsewhere) throws IOException {
     Path file = elsewhere.resolve("client.pem");
     new KeyFile(file).write(new TestKeys().client("laptop"));
+    becomesMember();
 
     assertThatThrownBy(() -> first(Map.of(KeyFile.KEY, file.toString())).key())
         .hasMessageContaining("is for client");

@@ -1,0 +1,137 @@
+package io.troupe.node.runtime;
+
+import com.typesafe.config.Config;
+import io.troupe.actors.security.Bearer;
+import io.troupe.actors.security.Key;
+import io.troupe.actors.security.Security;
+import io.troupe.node.keys.Clerk;
+import io.troupe.node.keys.Token;
+import io.troupe.sharding.security.LocalNodes;
+import io.troupe.sharding.security.Offices;
+import io.troupe.sharding.security.Probe;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * What a node without a key learns of its seeds before it has a port: that they are open, or an
+ * invitation, which it gets as {@code troupe invite} would. Blocks its caller.
+ */
+final class Seeds {
+  private static final Logger LOG = LoggerFactory.getLogger(Seeds.class);
+  private static final Duration LOOK_AGAIN = Duration.ofMillis(250);
+
+  /** It is used at once. */
+  private static final String INVITATION_SECONDS = "120";
+
+  private final NodeOptions options;
+
+  Seeds(NodeOptions options) {
+    this.options = options;
+  }
+
+  private List<String> others() throws IOException {
+    return ListenAddress.others(options.config(), options.seeds());
+  }
+
+  /** Whether it names no other node. */
+  boolean areNone() throws IOException {
+    return options.seeds().isEmpty() || others().isEmpty();
+  }
+
+  /**
+   * Waits until one of them answers. The first seed waits for nobody: the others wait for it.
+   *
+   * @return empty where the cluster is open, or begins so
+   * @throws IOException where it is closed to this node, or nobody answers in time
+   */
+  Optional<Token> invitation() throws IOException {
+    List<String> others = others();
+    boolean mayBegin = others.isEmpty() || !others.getFirst().equals(options.seeds().getFirst());
+    Duration limit = options.config().getDuration("troupe.node.join-timeout");
+    long end = System.nanoTime() + limit.toNanos();
+    while (true) {
+      List<String> silent = new ArrayList<>();
+      List<String> closed = new ArrayList<>();
+      for (String seed : others) {
+        switch (Probe.look(seed)) {
+          case Probe.Seen.Nobody(String why) -> silent.add(seed + " (" + why + ")");
+          case Probe.Seen.Open open -> {}
+          case Probe.Seen.Closed seen -> {
+            Optional<Token> token = invitation(seen::isOf);
+            if (token.isPresent()) {
+              return token;
+            }
+            closed.add(seed);
+          }
+        }
+      }
+      boolean isLate = System.nanoTime() - end >= 0;
+      if (!closed.isEmpty()) {
+        // A node listens before its office is open.
+        if (isLate || closed.stream().noneMatch(LocalNodes::isHere)) {
+          throw refusedBy(closed.getFirst());
+        }
+      } else if (silent.size() < others.size()) {
+        return Optional.empty();
+      } else if (mayBegin) {
+        LOG.warn(
+            "security=none event=begins-open hint=\"whoever reaches a port can read and change everything; a cluster is closed where its first node has role dir and no --seed, see docs/security.md\"");
+        return Optional.empty();
+      } else if (isLate) {
+        throw new IOException(
+            "cannot join the cluster within %d s: %s"
+                .formatted(limit.toSeconds(), String.join(", ", silent)));
+      }
+      pause();
+    }
+  }
+
+  /** Of a node with role dir and such a key that this user runs on this machine. */
+  Optional<Token> invitation(Predicate<Key> isOfCluster) {
+    for (Config local : LocalNodes.offices(options.config(), isOfCluster)) {
+      String office = local.getString(LocalNodes.OFFICE);
+      try {
+        Security security = LocalNodes.security(local);
+        if (security.mode().speaksTls()) {
+          String roles = Bearer.kind(options.roles());
+          return Optional.of(
+              Token.decode(
+                  Offices.ask(
+                          office,
+                          security.trust(),
+                          security.key(),
+                          Clerk.INVITE,
+                          roles,
+                          INVITATION_SECONDS)
+                      .getFirst()));
+        }
+      } catch (IOException e) {
+        LOG.debug("office={} event=no-invitation cause=\"{}\"", office, e.getMessage());
+      }
+    }
+    return Optional.empty();
+  }
+
+  private static IOException refusedBy(String seed) {
+    Probe.callWithoutKey(seed);
+    return new IOException(
+        "cannot join the cluster: %s lets nobody in without a key; start this node with --join and a token of troupe invite (a cluster is open where its first node has troupe.security = none)"
+            .formatted(seed));
+  }
+
+  private static void pause() throws InterruptedIOException {
+    try {
+      Thread.sleep(LOOK_AGAIN);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while waiting for the seeds");
+    }
+  }
+}

@@ -1,0 +1,65 @@
+package io.troupe.node.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Scripts that know nothing of keys, and start all their nodes at once with {@code --seed}. */
+@Timeout(600)
+final class SeedScriptTest {
+  private static final String PATIENT = " -Dtroupe.node.join-timeout=3m";
+
+  @TempDir Path dir;
+
+  private static <T> Future<T> inBackground(Callable<T> line) {
+    FutureTask<T> task = new FutureTask<>(line);
+    Thread.ofVirtual().start(task);
+    return task;
+  }
+
+  @Test
+  void onOneMachineTheyMakeAClosedCluster() throws Exception {
+    try (ClosedCluster cluster = new ClosedCluster(dir)) {
+      Future<TroupeProcess> osd =
+          inBackground(
+              () -> cluster.node("osd", "--roles osd --port 0 --seed " + cluster.head() + PATIENT));
+      Future<String> volumes = inBackground(() -> cluster.verb("VOLUME", "lsvol"));
+      TroupeProcess head = cluster.startHead("is running", "");
+
+      assertThat(osd.get().output()).doesNotContain("open-to-all");
+      assertThat(volumes.get()).doesNotStartWith("troupe: ");
+      assertThat(head.output()).contains("event=authority-made");
+      assertThat(dir.resolve("osd/key.pem")).exists();
+    }
+  }
+
+  @Test
+  @EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+  void nodesThatNameEachOtherBeginAnOpenOneAndSaySo() throws Exception {
+    List<Integer> ports = List.of(FreePort.find(), FreePort.find(), FreePort.find());
+    String all =
+        "--roles dir,mrc -Dtroupe.directory.replicas=3"
+            + PATIENT
+            + ports.stream().map(p -> " --seed 127.0.0.1:" + p).collect(Collectors.joining());
+    try (ClosedCluster cluster = new ClosedCluster(dir)) {
+      List<Future<TroupeProcess>> nodes =
+          ports.stream()
+              .map(p -> inBackground(() -> cluster.node("node" + p, all + " --port " + p)))
+              .toList();
+
+      for (Future<TroupeProcess> node : nodes) {
+        assertThat(node.get().output()).doesNotContain("event=office-open");
+      }
+      assertThat(nodes.getFirst().get().output()).contains("event=begins-open");
+    }
+  }
+}
