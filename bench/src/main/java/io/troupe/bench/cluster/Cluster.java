@@ -1,9 +1,12 @@
 package io.troupe.bench.cluster;
 
+import io.troupe.actors.security.KeyFile;
 import io.troupe.bench.report.WrongResult;
+import io.troupe.node.keys.Authority;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -41,6 +44,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   private final Layout layout;
+  private final boolean isClosed;
   private final Map<String, Network.Host> hosts = new HashMap<>();
   private final Path place;
   private final Starter starter;
@@ -53,7 +57,14 @@ public final class Cluster implements AutoCloseable {
   private final List<String> seeds = new ArrayList<>();
   private int nextPort = FIRST_PORT;
 
-  private Cluster(Layout layout, Path place, Starter starter, Network network, Sweeper sweeper) {
+  private Cluster(
+      Layout layout,
+      boolean isClosed,
+      Path place,
+      Starter starter,
+      Network network,
+      Sweeper sweeper) {
+    this.isClosed = isClosed;
     this.layout = layout;
     this.place = place;
     this.starter = starter;
@@ -64,16 +75,18 @@ public final class Cluster implements AutoCloseable {
   /**
    * Starts the nodes.
    *
+   * @param isClosed whether all have keys, and speak TLS
    * @param place an empty directory for data, logs and mounts
    * @throws IllegalStateException where this machine does not allow it, or a process does not start
    */
-  public static Cluster start(Layout layout, Path place) throws IOException, InterruptedException {
+  public static Cluster start(Layout layout, boolean isClosed, Path place)
+      throws IOException, InterruptedException {
     String prefix = "troupe-" + ProcessHandle.current().pid() + "-";
     Sweeper sweeper = Sweeper.begin(prefix, place);
     Starter starter = Starter.begin();
     try {
       Cluster cluster =
-          new Cluster(layout, place, starter, Network.create(starter, prefix), sweeper);
+          new Cluster(layout, isClosed, place, starter, Network.create(starter, prefix), sweeper);
       cluster.begin();
       return cluster;
     } catch (IOException | InterruptedException | RuntimeException e) {
@@ -94,8 +107,29 @@ public final class Cluster implements AutoCloseable {
     for (int i = 0; i < OSDS; i++) {
       osds.add(node("osd" + i, "osd", List.of()));
     }
-    start(metadata);
+    if (isClosed) {
+      found(metadata.getFirst());
+      start(metadata.subList(1, keepers));
+      metadata.getFirst().awaitRunning();
+    } else {
+      start(metadata);
+    }
     start(osds);
+  }
+
+  /** With the authority the first node begins closed, and the others invite themselves. */
+  private static void found(Node first) throws IOException, InterruptedException {
+    Path data = Files.createDirectories(first.data());
+    new KeyFile(data.resolve("authority.pem")).write(Authority.found(Instant.now()).key());
+    first.launch();
+    first.await(Pattern.compile("event=office-open"));
+  }
+
+  /** The hosts share their files, so that each finds the keys of all. */
+  private String security() {
+    return isClosed
+        ? "-Dtroupe.tls.local-nodes=" + place.resolve("local-nodes")
+        : "-Dtroupe.security=none";
   }
 
   private Network.Host host(String process) throws IOException {
@@ -110,7 +144,7 @@ public final class Cluster implements AutoCloseable {
 
   private Node node(String name, String roles, List<String> more) throws IOException {
     List<String> words = Program.words(layout == Layout.FOR_FAULTS);
-    words.addAll(List.of("node", "-Dtroupe.directory.replicas=" + seeds.size()));
+    words.addAll(List.of("node", "-Dtroupe.directory.replicas=" + seeds.size(), security()));
     words.add(
         switch (layout) {
           case FOR_FAULTS -> "-Dtroupe.osd.replace-after=30s";
@@ -130,7 +164,7 @@ public final class Cluster implements AutoCloseable {
   private Node client(String name, Network.Host host, boolean isShortLived, List<String> verb) {
     List<String> words = Program.words(isShortLived);
     words.addAll(verb);
-    words.addAll(List.of("--node", String.join(",", seeds)));
+    words.addAll(List.of("--node", String.join(",", seeds), security()));
     words.add("-Dtroupe.gateway.client-host=" + host.address());
     return new Node(starter, name, host, 0, place, words);
   }

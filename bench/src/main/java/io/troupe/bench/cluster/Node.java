@@ -86,8 +86,13 @@ public final class Node {
    * @throws IllegalStateException if it ends before, or takes too long
    */
   public void awaitRunning() throws IOException, InterruptedException {
+    await(RUNS);
+  }
+
+  /** The same for any line. */
+  void await(Pattern line) throws IOException, InterruptedException {
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
-    while (!RUNS.matcher(logFrom(began)).find()) {
+    while (!line.matcher(logFrom(began)).find()) {
       if (!isAlive() || System.nanoTime() > end) {
         throw new IllegalStateException(name + " did not start, see " + log);
       }

@@ -46,10 +46,14 @@ public final class CopiesBench implements Callable<Integer> {
   @Option(names = "--files", description = "for the memory (default: ${DEFAULT-VALUE})")
   private int files = 80_000;
 
+  @Option(names = "--closed", description = "nodes and mounts have keys, and speak TLS")
+  private boolean closed;
+
   @Override
   public Integer call() throws Exception {
     Scratch scratch = directory.scratch();
-    try (Cluster cluster = Cluster.start(Cluster.Layout.FOR_SPEED, scratch.root().toRealPath())) {
+    try (Cluster cluster =
+        Cluster.start(Cluster.Layout.FOR_SPEED, closed, scratch.root().toRealPath())) {
       Path three = volume(cluster, "three", 3);
       // First: it goes by the sizes of segments, which deleted files leave as they are.
       if (works.contains(Work.REBUILD)) {

@@ -88,6 +88,9 @@ public final class FaultsBench implements Callable<Integer> {
   @Option(names = "--keep", description = "keep data and logs of the nodes in any case")
   private boolean keep;
 
+  @Option(names = "--closed", description = "nodes and mounts have keys, and speak TLS")
+  private boolean closed;
+
   @Override
   public Integer call() throws Exception {
     long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(minutes);
@@ -95,7 +98,7 @@ public final class FaultsBench implements Callable<Integer> {
     Path place = Files.createTempDirectory(dir.toAbsolutePath(), "troupe-faults-");
     Outcomes outcomes = new Outcomes();
     boolean right = false;
-    try (Cluster cluster = Cluster.start(Cluster.Layout.FOR_FAULTS, place)) {
+    try (Cluster cluster = Cluster.start(Cluster.Layout.FOR_FAULTS, closed, place)) {
       cluster.run("mkvol", VOLUME, "--width", "2", "--replicas", "3", "--metadata-replicas", "3");
       cluster.mountByNode(VOLUME);
       cluster.mountFromOutside(VOLUME);

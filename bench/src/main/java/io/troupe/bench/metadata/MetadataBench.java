@@ -59,6 +59,8 @@ public final class MetadataBench implements Callable<Integer> {
         scratch.resolve("node"),
         List.of(),
         Configuration.load(
-            Optional.empty(), Map.of("troupe.node.port", "0"), ConfigFactory.empty()));
+            Optional.empty(),
+            Map.of("troupe.node.port", "0", "troupe.security", "none"),
+            ConfigFactory.empty()));
   }
 }

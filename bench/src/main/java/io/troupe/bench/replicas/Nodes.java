@@ -51,7 +51,9 @@ final class Nodes implements AutoCloseable {
                 scratch.resolve("node" + nodes.size()),
                 seeds,
                 Configuration.load(
-                    Optional.empty(), Map.of("troupe.node.port", "0"), ConfigFactory.empty()))));
+                    Optional.empty(),
+                    Map.of("troupe.node.port", "0", "troupe.security", "none"),
+                    ConfigFactory.empty()))));
   }
 
   /** A new volume, as the gateway's node sees it. */
