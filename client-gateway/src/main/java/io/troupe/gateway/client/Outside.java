@@ -58,7 +58,8 @@ final class Outside implements AutoCloseable {
   private static final Duration HEAD_START = Duration.ofSeconds(1);
 
   private static final String WITHOUT_KEY =
-      "troupe client create makes one, --key or troupe.tls.key names it";
+      "troupe client create makes one, --key or troupe.tls.key names it"
+          + " (root on the node's machine: --config DATA/access.conf)";
 
   private final Entrances entrances;
   private final Config config;
@@ -114,6 +115,11 @@ final class Outside implements AutoCloseable {
       connected = true;
       return outside;
     } catch (ExecutionException | TimeoutException e) {
+      // A node that was started at the same moment has left its key only now.
+      Config later = LocalNodes.complete(keyed, entrances.inTurn(DirectoryView.EMPTY));
+      if (KeyFile.of(keyed).isEmpty() && KeyFile.of(later).isPresent()) {
+        return connect(addresses, later, settings);
+      }
       throw new FsException(Errno.EIO, outside.whyNot());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
