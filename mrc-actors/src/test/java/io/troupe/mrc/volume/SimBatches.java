@@ -4,11 +4,14 @@ import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Lent;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.lsm.pekko.RecordChange;
 import io.troupe.mrc.delegation.Grants;
 import io.troupe.mrc.delegation.Rule;
+import io.troupe.mrc.namespace.Lack;
 import io.troupe.mrc.namespace.NamespaceChange;
 import io.troupe.mrc.namespace.Records;
 import io.troupe.mrc.namespace.Replay;
@@ -80,8 +83,16 @@ final class SimBatches {
                 },
                 0,
                 EnumSet.allOf(Rule.class)),
-            (lack, answer) -> {
-              throw new AssertionError("there is no quota");
+            new Batches.Lender() {
+              @Override
+              public void find(Lack lack, Consumer<Lent.Verdict> answer) {
+                settle(lack.account());
+              }
+
+              @Override
+              public void settle(Account account) {
+                throw new AssertionError("there is no quota");
+              }
             },
             () -> {},
             new Batches.Port() {
