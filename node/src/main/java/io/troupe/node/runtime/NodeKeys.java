@@ -125,7 +125,7 @@ final class NodeKeys implements AutoCloseable {
     boolean isLocal = host != null && host.isLoopbackAddress();
     if (security.mode().takesPlain() && (Mode.of(config).isPresent() || !isLocal)) {
       LOG.warn(
-          "security={} event=open-to-all hint=\"whoever reaches {} can read and change everything; {} = tls closes the cluster, see docs/security.md\"",
+          "security={} event=open-to-all hint=\"whoever reaches {} can read and change everything; {} = tls closes the cluster, see docs/keys.md\"",
           security.mode().label(),
           address,
           Mode.KEY);

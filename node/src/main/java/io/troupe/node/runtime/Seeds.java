@@ -82,7 +82,7 @@ final class Seeds {
         return Optional.empty();
       } else if (mayBegin) {
         LOG.warn(
-            "security=none event=begins-open hint=\"whoever reaches a port can read and change everything; a cluster is closed where its first node has role dir and no --seed, see docs/security.md\"");
+            "security=none event=begins-open hint=\"whoever reaches a port can read and change everything; a cluster is closed where its first node has role dir and no --seed, see docs/keys.md\"");
         return Optional.empty();
       } else if (isLate) {
         throw new IOException(

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster without keys is closed node by node, as docs/security.md says, while a mount works. */
+/** A cluster without keys is closed node by node, as docs/keys.md says, while a mount works. */
 @RequiresMount
 @Timeout(1200)
 @EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
