@@ -61,16 +61,32 @@ public sealed interface Share {
     }
   }
 
-  /** One more name of something that is no directory. */
-  record Link(long inode) implements Share {
+  /**
+   * One more name of something that is no directory.
+   *
+   * @param directory that gets it; 0 of an earlier version
+   */
+  record Link(long inode, @Added long directory) implements Share {
+    public Link(long inode) {
+      this(inode, 0);
+    }
+
     @Override
     public int partition() {
       return PartitionId.numberOf(inode);
     }
   }
 
-  /** A name less of something that is no directory; with the last one it goes. */
-  record Unlink(long inode) implements Share {
+  /**
+   * A name less of something that is no directory; with the last one it goes.
+   *
+   * @param directory that had it; 0 of an earlier version
+   */
+  record Unlink(long inode, @Added long directory) implements Share {
+    public Unlink(long inode) {
+      this(inode, 0);
+    }
+
     @Override
     public int partition() {
       return PartitionId.numberOf(inode);
@@ -89,8 +105,13 @@ public sealed interface Share {
    * Something gets another name.
    *
    * @param parent the directory that has it then
+   * @param from the one that had it; 0 of an earlier version
    */
-  record Move(long inode, long parent) implements Share {
+  record Move(long inode, long parent, @Added long from) implements Share {
+    public Move(long inode, long parent) {
+      this(inode, parent, 0);
+    }
+
     @Override
     public int partition() {
       return PartitionId.numberOf(inode);

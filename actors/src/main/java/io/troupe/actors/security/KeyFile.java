@@ -9,12 +9,14 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFileAttributeView;
 import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.UserPrincipal;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PrivateKey;
@@ -141,6 +143,17 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
     if (!signature.verify(signed)) {
       throw new GeneralSecurityException("its first certificate is of another private key");
     }
+  }
+
+  /** Whether its files are that user's, or root's. */
+  public boolean isOf(UserPrincipal user) throws IOException {
+    for (Path file : Stream.concat(Stream.of(path), authorities.stream()).toList()) {
+      if (!Files.getOwner(file, LinkOption.NOFOLLOW_LINKS).equals(user)
+          && !Files.getAttribute(file, "unix:uid", LinkOption.NOFOLLOW_LINKS).equals(0)) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /** Changes when one of its files does. */

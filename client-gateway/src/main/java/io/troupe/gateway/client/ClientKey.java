@@ -12,6 +12,7 @@ import io.troupe.sharding.security.Offices;
 import io.troupe.sharding.security.Probe;
 import io.troupe.sharding.security.Renewal;
 import java.io.IOException;
+import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
@@ -25,16 +26,22 @@ final class ClientKey implements AutoCloseable {
           + " (root on the node's machine: --config DATA/access.conf)";
 
   private final Config config;
+
+  /** By the settings themselves; one that was found is not this process's to replace. */
+  private final boolean isNamed;
+
   private final Security security;
   private volatile Optional<Renewal> renewal = Optional.empty();
 
-  private ClientKey(Config config, Security security) {
+  private ClientKey(Config config, boolean isNamed, Security security) {
+    this.isNamed = isNamed;
     this.config = config;
     this.security = security;
   }
 
   /** Throws an {@link FsException} EACCES for one that cannot be used. */
-  static ClientKey of(Config config) {
+  static ClientKey of(Config given, List<String> nodes) {
+    Config config = LocalNodes.complete(given, nodes);
     try {
       Security security = LocalNodes.security(config);
       if (security.key().isPresent() && security.mode().takesPlain()) {
@@ -42,10 +49,17 @@ final class ClientKey implements AutoCloseable {
             "security={} event=open-to-all hint=\"this client takes connections without a key\"",
             security);
       }
-      return new ClientKey(config, security);
+      return new ClientKey(config, KeyFile.of(given).isPresent(), security);
     } catch (IOException e) {
       throw new FsException(Errno.EACCES, String.valueOf(e.getMessage()));
     }
+  }
+
+  /** Whether a node of this machine, started at the same moment, has left another one by now. */
+  boolean isOutdated(Config given, List<String> nodes) {
+    return KeyFile.of(LocalNodes.complete(given, nodes))
+        .filter(now -> !KeyFile.of(config).equals(Optional.of(now)))
+        .isPresent();
   }
 
   /** The settings that name it. */
@@ -68,7 +82,9 @@ final class ClientKey implements AutoCloseable {
                         security,
                         file,
                         bearer ->
-                            bearer.isClient() && bearer.grant().filter(Grant::isLogin).isEmpty()
+                            isNamed
+                                    && bearer.isClient()
+                                    && bearer.grant().filter(Grant::isLogin).isEmpty()
                                 ? Offices.renew(view.get(), security)
                                 : Optional.empty()));
   }

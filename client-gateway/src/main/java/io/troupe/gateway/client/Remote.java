@@ -4,17 +4,18 @@ import com.typesafe.config.Config;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
-import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.ports.OutsidePort;
 import io.troupe.sharding.ClusterNode;
-import io.troupe.sharding.security.LocalNodes;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
@@ -41,28 +42,42 @@ sealed interface Remote extends AutoCloseable permits Outside, Guest {
       throw new FsException(
           Errno.EIO, "no node answers at " + entrances.told() + ": the name has no address");
     }
-    ClientKey key = ClientKey.of(LocalNodes.complete(config, told));
+    return connect(entrances, config, settings, true)
+        .or(() -> connect(entrances, config, settings, false))
+        .orElseThrow();
+  }
+
+  /** Empty where it {@code yields} to another key that has turned up meanwhile. */
+  private static Optional<Remote> connect(
+      Entrances entrances, Config config, GatewaySettings settings, boolean yields) {
+    List<String> told = entrances.inTurn(DirectoryView.EMPTY);
+    ClientKey key = ClientKey.of(config, told);
     Remote remote =
         key.security().grant().isPresent()
             ? new Guest(entrances, key, settings)
             : new Outside(entrances, key, settings);
     boolean connected = false;
     try {
+      AtomicBoolean hasAsked = new AtomicBoolean();
       // The node that serves the directory may die with the question; another one follows soon.
-      FirstAnswer.await(remote.port()::refresh, HEAD_START, CONNECT_LIMIT);
-      key.keepFresh(remote.port()::view);
-      connected = true;
-      return remote;
-    } catch (ExecutionException | TimeoutException e) {
-      // A node that was started at the same moment has left its key only now.
-      Config later = LocalNodes.complete(key.config(), told);
-      if (KeyFile.of(key.config()).isEmpty() && KeyFile.of(later).isPresent()) {
-        return connect(addresses, later, settings);
+      connected =
+          FirstAnswer.await(
+              () ->
+                  hasAsked.getAndSet(true) && yields && key.isOutdated(config, told)
+                      ? CompletableFuture.completedStage(false)
+                      : remote.port().refresh().thenApply(view -> true),
+              HEAD_START,
+              CONNECT_LIMIT);
+      if (!connected) {
+        return Optional.empty();
       }
+      key.keepFresh(remote.port()::view);
+      return Optional.of(remote);
+    } catch (ExecutionException | TimeoutException e) {
       throw new FsException(Errno.EIO, remote.whyNot());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new FsException(Errno.EINTR, "interrupted while connecting to " + addresses);
+      throw new FsException(Errno.EINTR, "interrupted while connecting to " + entrances.told());
     } finally {
       if (!connected) {
         remote.port().close();

@@ -10,6 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
 
@@ -51,18 +52,24 @@ final class HeldVoucher {
   /** What is asked for: who goes on writing gets as much to spare as it has written. */
   record Wish(VolumeCommand.Writer writer, long reachBytes, long spareBytes) {}
 
-  /** Asks for more, unless somebody does: then that answer is waited for. */
+  /**
+   * Asks for more, unless somebody does: then that answer is waited for. EBUSY where writers have
+   * the room to spare.
+   *
+   * @param returns what this one has to spare then: else two would wait for each other
+   */
   CompletionStage<Result<Done>> extend(
       int truncateEpoch,
       long sizeBytes,
       long end,
       Function<Wish, CompletionStage<Result<Voucher>>> ask,
+      Consumer<Wish> returns,
       LongSupplier nanoClock) {
     CompletableFuture<Result<Done>> mine = new CompletableFuture<>();
     Wish wish;
     synchronized (this) {
       if (asking.isPresent()) {
-        return asking.get().thenApply(other -> Result.ok(Done.DONE));
+        return asking.get().thenApply(other -> isBusy(other) ? other : Result.ok(Done.DONE));
       }
       asking = Optional.of(mine);
       if (truncateEpoch != epoch) {
@@ -78,13 +85,17 @@ final class HeldVoucher {
             .exceptionally(e -> Result.failed(Errno.EIO, e.toString()))
             .thenAccept(
                 answer -> {
-                  answered(answer, nanoClock.getAsLong());
+                  answered(answer, nanoClock.getAsLong()).ifPresent(returns);
                   mine.complete(answer.map(voucher -> Done.DONE));
                 });
     return mine;
   }
 
-  private synchronized void answered(Result<Voucher> answer, long now) {
+  static boolean isBusy(Result<?> answer) {
+    return answer instanceof Result.Failed<?> f && f.errno() == Errno.EBUSY;
+  }
+
+  private synchronized Optional<Wish> answered(Result<Voucher> answer, long now) {
     asking = Optional.empty();
     if (answer instanceof Result.Ok<Voucher>(Voucher given)) {
       used = given.truncateEpoch() == epoch ? used : 0;
@@ -92,6 +103,7 @@ final class HeldVoucher {
       reach = given.reachBytes();
       givenAt = now;
     }
+    return isBusy(answer) ? giveBack(now, true) : Optional.empty();
   }
 
   /** Whether the MRC has answered for another truncate than that. */

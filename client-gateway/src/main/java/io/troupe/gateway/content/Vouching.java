@@ -42,16 +42,17 @@ public record Vouching(BooleanSupplier hasQuotas, Mrc mrc, Timer timer) {
             open.content().sizeBytes(),
             end,
             wish -> ask(open.file(), wish),
+            wish -> giveBack(open.file(), wish),
             timer::nanos)
         .thenCompose(
             answer -> {
-              if (!(answer instanceof Result.Failed<Done> f) || f.errno() != Errno.EBUSY) {
+              if (!(answer instanceof Result.Failed<Done> f) || !HeldVoucher.isBusy(f)) {
                 return CompletableFuture.completedFuture(answer);
               }
               if (timer.nanos() - until > 0) {
                 return CompletableFuture.completedFuture(Result.failed(Errno.EDQUOT, f.detail()));
               }
-              giveBack(open, true); // else two would wait for what the other has to spare
+
               CompletableFuture<Done> paused = new CompletableFuture<>();
               timer.after(PAUSE, () -> paused.complete(Done.DONE));
               return paused.thenCompose(done -> extend(open, truncateEpoch, end, until));
@@ -66,17 +67,15 @@ public record Vouching(BooleanSupplier hasQuotas, Mrc mrc, Timer timer) {
   }
 
   /** Called every second or so, and when a file is closed. Nobody waits for it. */
-  public void giveBack(OpenInode open, boolean atOnce) {
-    open.voucher()
-        .giveBack(timer.nanos(), atOnce)
-        .ifPresent(
-            wish -> {
-              CompletionStage<Result<Done>> unused =
-                  mrc.about(open.file().inode())
-                      .ask(
-                          open.file().partition(),
-                          r ->
-                              new VolumeCommand.ReturnVoucher(wish.writer(), wish.reachBytes(), r));
-            });
+  public void giveBack(OpenInode open, boolean isClosed) {
+    open.voucher().giveBack(timer.nanos(), isClosed).ifPresent(wish -> giveBack(open.file(), wish));
+  }
+
+  private void giveBack(FileId file, HeldVoucher.Wish wish) {
+    CompletionStage<Result<Done>> unused =
+        mrc.about(file.inode())
+            .ask(
+                file.partition(),
+                r -> new VolumeCommand.ReturnVoucher(wish.writer(), wish.reachBytes(), r));
   }
 }

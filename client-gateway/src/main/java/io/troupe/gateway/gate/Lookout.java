@@ -36,16 +36,26 @@ record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways) {
     return facts.of(new FileId(volume, inode), Name.NONE);
   }
 
-  /** EACCES outside of the guest's tree, and behind a directory that it may not search. */
-  CompletionStage<Result<Protection>> find(Identity who, long inode, Name name) {
+  /** EACCES outside of the guest's tree. */
+  CompletionStage<Result<Protection>> within(long inode, Name name) {
     return Steps.then(
         facts.of(new FileId(volume, inode), name),
+        found ->
+            grant().root() == FileId.ROOT_INODE
+                    || found.attributes().trees().contains(grant().root())
+                ? Steps.ok(found)
+                : Steps.denied(
+                    "inode "
+                        + inode
+                        + " lies outside of "
+                        + grant().place().orElseThrow().label()));
+  }
+
+  /** The same, and behind a directory that it may not search. */
+  CompletionStage<Result<Protection>> find(Identity who, long inode, Name name) {
+    return Steps.then(
+        within(inode, name),
         found -> {
-          if (grant().root() != FileId.ROOT_INODE
-              && !found.attributes().trees().contains(grant().root())) {
-            return Steps.denied(
-                "inode " + inode + " lies outside of " + grant().place().orElseThrow().label());
-          }
           // Another user of the guest may have gone there first, and left its working directory.
           Identity walker = who.isNobody() ? who : Identity.of(grant(), OptionalInt.empty());
           return walker.isRoot()

@@ -94,7 +94,10 @@ record Screening(Lookout lookout) {
     };
   }
 
-  /** Without what could not be opened now. */
+  /**
+   * Without what is not the guest's. The way there does not count: it may lead through partitions
+   * that are away.
+   */
   private CompletionStage<Result<VolumeCommand>> reopen(VolumeCommand.Reopen c) {
     if (c.files().size() > VolumeCommand.MAX_REOPENED) {
       return Steps.failed(Errno.EINVAL, c.files().size() + " files at a time");
@@ -103,7 +106,10 @@ record Screening(Lookout lookout) {
         c.files().stream()
             .map(
                 open ->
-                    seen(open.inode(), open, found -> !open.locks() || mayLock(found))
+                    Steps.then(
+                            lookout.within(open.inode(), Name.NONE),
+                            found ->
+                                Steps.okIf(!open.locks() || mayLock(found), open, Errno.EACCES))
                         .toCompletableFuture())
             .toList();
     return CompletableFuture.allOf(looks.toArray(CompletableFuture<?>[]::new))
@@ -114,8 +120,7 @@ record Screening(Lookout lookout) {
                       .anyMatch(
                           r ->
                               r instanceof Result.Failed<OpenCount> f
-                                  && f.errno() != Errno.EACCES
-                                  && f.errno() != Errno.ENOENT)
+                                  && (f.errno() == Errno.EAGAIN || f.errno() == Errno.ETIMEDOUT))
                   ? Result.failed(Errno.EAGAIN, "not all files could be looked at")
                   : Result.ok(
                       new VolumeCommand.Reopen(

@@ -185,7 +185,7 @@ final class ScreeningTest {
   }
 
   @Test
-  void whatCouldNotBeOpenedIsNotOpenedAgain() {
+  void locksAreTakenAgainByTheFilesOwnPermissions() {
     put(2, ROOT, FileType.DIRECTORY.bits() | 0700, STRANGER, STRANGER, 0);
     file(3, 2, 0666, STRANGER, STRANGER);
     file(4, ROOT, 0600, STRANGER, STRANGER);
@@ -204,7 +204,7 @@ final class ScreeningTest {
 
     assertThat(((VolumeCommand.Reopen) passed).files())
         .extracting(OpenCount::inode)
-        .containsExactly(5L);
+        .containsExactly(3L, 5L);
   }
 
   @Test

@@ -32,7 +32,7 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
                   answer.accept(
                       Result.ok(
                           Plan.of(
-                              new Share.Link(t.inode()),
+                              new Share.Link(t.inode(), t.newParent()),
                               new Share.Entry(t.newParent(), t.newName(), 0, t.inode(), 0),
                               t.inode()))));
       case Task.Rename t -> inSameTrees(t.parent(), t.newParent(), answer, () -> rename(t, answer));
@@ -83,7 +83,9 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
         ? Result.failed(Errno.ESTALE)
         : Result.ok(
             Plan.of(
-                new Share.Unlink(inode), new Share.Entry(t.parent(), t.name(), inode, 0, 0), 0));
+                new Share.Unlink(inode, t.parent()),
+                new Share.Entry(t.parent(), t.name(), inode, 0, 0),
+                0));
   }
 
   private Result<Plan> removeDirectory(Task.RemoveDirectory t) {
@@ -147,7 +149,9 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
       return found(t, moved.inode(), old.inode(), Result.failed(flaw.get()));
     }
     Share goes =
-        old.isDirectory() ? new Share.RemoveDirectory(old.inode()) : new Share.Unlink(old.inode());
+        old.isDirectory()
+            ? new Share.RemoveDirectory(old.inode())
+            : new Share.Unlink(old.inode(), t.newParent());
     return move(t, moved, old.inode(), Optional.of(goes), 0);
   }
 
@@ -176,7 +180,7 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
     int less = moved.isDirectory() && (crosses || replacesDirectory) ? -1 : 0;
     shares.add(new Share.Entry(t.parent(), t.name(), moved.inode(), 0, less));
     shares.add(new Share.Entry(t.newParent(), t.newName(), old, moved.inode(), crosses ? more : 0));
-    shares.add(new Share.Move(moved.inode(), t.newParent()));
+    shares.add(new Share.Move(moved.inode(), t.newParent(), t.parent()));
     goes.ifPresent(shares::add);
     List<Plan.Way> ways =
         crosses && moved.isDirectory()
@@ -200,8 +204,8 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
             List.of(
                 new Share.Entry(t.parent(), t.name(), a.inode(), b.inode(), -more),
                 new Share.Entry(t.newParent(), t.newName(), b.inode(), a.inode(), more),
-                new Share.Move(a.inode(), t.newParent()),
-                new Share.Move(b.inode(), t.parent())),
+                new Share.Move(a.inode(), t.newParent(), t.parent()),
+                new Share.Move(b.inode(), t.parent(), t.newParent())),
             ways));
   }
 

@@ -122,17 +122,12 @@ public final class Accounts {
     if (before.isPresent() && after.isPresent()) {
       Account.of(after.get()).stream()
           .filter(not(Account.of(before.get())::contains))
-          .filter(this::isOverdrawn)
+          .filter(records::isOverdrawn)
           .forEach(overdrawn::add);
     }
     if (left.size() < had.size()) {
       put(inode, left);
     }
-  }
-
-  private boolean isOverdrawn(Account account) {
-    Amount room = records.balance(account).room(partition.number() == 0);
-    return room.bytes() < 0 || room.files() < 0;
   }
 
   /** Those to which a chown has given more than they had room for here, since this was asked. */

@@ -51,11 +51,6 @@ record InodeRecord(
     return parent == 0 ? this : inDirectory(parent - from + to);
   }
 
-  /** The same where only the directory is known that has the name now. */
-  InodeRecord movedTo(long to) {
-    return parent == 0 ? this : inDirectory(isDirectory() || attributes.nlink() == 1 ? to : 0);
-  }
-
   /** 0 where it is not known, or there are several. */
   long onlyDirectory() {
     return isDirectory() || attributes.nlink() <= 1 ? parent : 0;

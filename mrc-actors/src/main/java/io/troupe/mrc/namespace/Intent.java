@@ -11,6 +11,7 @@ import java.util.List;
  *
  * <pre>
  *   | format (u8) | ticket (i64) | made inode (i64) | shares (u8) | each: kind (u8), fields |
+ *   | where any is known, for each share: the directory that gets or loses the name, or 0 (i64) |
  * </pre>
  *
  * @param made the directory that was made for the transaction; 0 where none was
@@ -34,9 +35,12 @@ record Intent(long ticket, long made, List<Share> shares) {
   }
 
   byte[] encode() {
-    ByteBuffer out = ByteBuffer.allocate(18 + shares.size() * MAX_SHARE_BYTES);
+    ByteBuffer out = ByteBuffer.allocate(18 + shares.size() * (MAX_SHARE_BYTES + Long.BYTES));
     out.put(FORMAT).putLong(ticket).putLong(made).put((byte) shares.size());
     shares.forEach(s -> encode(s, out));
+    if (shares.stream().anyMatch(s -> directoryOf(s) != 0)) {
+      shares.forEach(s -> out.putLong(directoryOf(s))); // earlier versions do not read so far
+    }
     byte[] value = new byte[out.position()];
     out.flip().get(value);
     return value;
@@ -76,6 +80,9 @@ record Intent(long ticket, long made, List<Share> shares) {
     for (int i = 0; i < count; i++) {
       shares.add(share(in));
     }
+    if (in.hasRemaining()) {
+      shares.replaceAll(s -> withDirectory(s, in.getLong()));
+    }
     return new Intent(ticket, made, shares);
   }
 
@@ -104,6 +111,24 @@ record Intent(long ticket, long made, List<Share> shares) {
       case REMOVE_DIRECTORY -> new Share.RemoveDirectory(in.getLong());
       case MOVE -> new Share.Move(in.getLong(), in.getLong());
       default -> throw new IllegalStateException("intent has a share of kind " + kind);
+    };
+  }
+
+  private static long directoryOf(Share share) {
+    return switch (share) {
+      case Share.Link l -> l.directory();
+      case Share.Unlink u -> u.directory();
+      case Share.Move m -> m.from();
+      default -> 0;
+    };
+  }
+
+  private static Share withDirectory(Share share, long directory) {
+    return switch (share) {
+      case Share.Link l -> new Share.Link(l.inode(), directory);
+      case Share.Unlink u -> new Share.Unlink(u.inode(), directory);
+      case Share.Move m -> new Share.Move(m.inode(), m.parent(), directory);
+      default -> share;
     };
   }
 }

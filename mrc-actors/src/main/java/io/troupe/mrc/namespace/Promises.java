@@ -206,13 +206,15 @@ record Promises(TreeChange tree, FileTime now, Removal removal) {
     switch (share) {
       case Share.Entry e -> carryOut(e);
       case Share.Make m -> {} // It is there since it was promised.
-      case Share.Link l -> tree.inode(l.inode()).ifPresent(r -> Creation.addLink(tree, r, 0, now));
-      case Share.Unlink u -> tree.inode(u.inode()).ifPresent(r -> removal.dropLink(r, 0));
+      case Share.Link l ->
+          tree.inode(l.inode()).ifPresent(r -> Creation.addLink(tree, r, l.directory(), now));
+      case Share.Unlink u ->
+          tree.inode(u.inode()).ifPresent(r -> removal.dropLink(r, u.directory()));
       case Share.RemoveDirectory d -> tree.inode(d.inode()).ifPresent(removal::removeInode);
       case Share.Move m ->
           tree.inode(m.inode())
               .map(r -> r.linked(0, now))
-              .ifPresent(r -> tree.put(r.movedTo(m.parent())));
+              .ifPresent(r -> tree.put(tree.moved(r, m.from(), m.parent())));
     }
   }
 

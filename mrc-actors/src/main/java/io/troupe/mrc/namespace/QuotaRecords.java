@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * Reads {@link Table#QUOTA}, which is empty until a volume gets its first quota. Keys behind the
@@ -105,6 +106,24 @@ public final class QuotaRecords {
   public Quota quota(Account account) {
     Balance b = balance(account);
     return new Quota(account, b.limit(), b.used());
+  }
+
+  /** Those of which this partition has taken more than it has. */
+  public List<Account> overdrawn() {
+    return Stream.iterate(
+            list(Optional.empty()),
+            page -> !page.isEmpty(),
+            page -> list(Optional.of(page.getLast().account())))
+        .flatMap(List::stream)
+        .filter(q -> !q.limit().isNone())
+        .map(Quota::account)
+        .filter(this::isOverdrawn)
+        .toList();
+  }
+
+  boolean isOverdrawn(Account account) {
+    Amount room = balance(account).room(partition.number() == 0);
+    return room.bytes() < 0 || room.files() < 0;
   }
 
   /** Some of those that have a limit or use anything. */

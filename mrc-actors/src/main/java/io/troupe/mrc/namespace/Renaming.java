@@ -117,7 +117,7 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
   private void arrive(long parent, long newParent, InodeRecord moved, int replacedDirectories) {
     boolean crosses = moved.isDirectory() && parent != newParent;
     InodeRecord m = moved.linked(0, now);
-    tree.put(m.renamed(parent, newParent));
+    tree.put(tree.moved(m, parent, newParent));
     if (parent == newParent) {
       tree.put(tree.inode(parent).orElseThrow().touched(-replacedDirectories, now));
     } else {
@@ -189,8 +189,8 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
     boolean crosses = parent != newParent;
     InodeRecord a2 = a.linked(0, now);
     InodeRecord b2 = b.linked(0, now);
-    tree.put(a2.renamed(parent, newParent));
-    tree.put(b2.renamed(newParent, parent));
+    tree.put(tree.moved(a2, parent, newParent));
+    tree.put(tree.moved(b2, newParent, parent));
     int change = crosses ? (b.isDirectory() ? 1 : 0) - (a.isDirectory() ? 1 : 0) : 0;
     tree.put(tree.inode(parent).orElseThrow().touched(change, now));
     if (crosses) {

@@ -287,4 +287,16 @@ final class TreeChange extends Tree {
     }
     return removed;
   }
+
+  /**
+   * With one of its names in another directory.
+   *
+   * @param from 0 where that is not known
+   */
+  InodeRecord moved(InodeRecord r, long from, long to) {
+    if (r.isDirectory() || r.attributes().nlink() == 1) {
+      return r.parent() != 0 || notesParents ? r.inDirectory(to) : r;
+    }
+    return from == 0 ? r.inDirectory(0) : r.renamed(from, to);
+  }
 }

@@ -86,7 +86,7 @@ final class Lending implements Batches.Lender {
             overdrawn.remove(account);
             commit(
                 n -> new Lack(account, n.accounts().records().balance(account).taken()),
-                unknown -> {},
+                unknown -> settle(account),
                 lack ->
                     find(
                         lack,

@@ -59,6 +59,7 @@ final class Quotas {
       vouched.addAll(records.vouchedFiles());
       sweepLater();
       count();
+      records.overdrawn().forEach(lending::settle);
     }
   }
 

@@ -2,12 +2,15 @@ package io.troupe.mrc.namespace;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.across.Share;
+import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.volume.AttributeChange;
@@ -103,6 +106,25 @@ final class TreesAndAccountsTest {
     volume.done(n -> n.enclose(ROOT, ROOT, List.of(old, tree)));
 
     assertThat(List.of(directoryOf(unnamed), directoryOf(old))).containsExactly(tree, ROOT);
+  }
+
+  @Test
+  void andOneWhoseNamesWereInOtherPartitions() {
+    long file = fileIn(ROOT, A);
+    long far = 1L << PartitionId.INODE_BITS | 5;
+    List<Share> shares =
+        List.of(
+            new Share.Link(file, far),
+            new Share.Move(file, far + 1, far),
+            new Share.Unlink(file, ROOT));
+
+    for (Share share : shares) {
+      TransactionId id = new TransactionId(1, 1, shares.indexOf(share));
+      volume.done(n -> n.prepare(id, List.of(share), 1));
+      volume.done(n -> n.conclude(id, 1, true));
+    }
+
+    assertThat(directoryOf(file)).isEqualTo(far + 1);
   }
 
   private long directoryOf(long file) {

@@ -183,6 +183,10 @@ final class QuotaSim {
             gift,
             r -> new VolumeCommand.SetAttributes(gift, AttributeChange.NONE.withUid(USER.uid()), r))
         .orThrow();
+    if (random.nextBoolean()) {
+      this.<Done>now(gift, VolumeCommand.Sync::new).orThrow();
+      node(gift).losePower();
+    }
     long settled = now + 1_000;
     runUntil(() -> now > settled);
     files.forEach(file -> isOverQuota(truncate(file, size(file) + 1)));

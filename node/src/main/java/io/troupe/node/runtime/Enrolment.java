@@ -137,6 +137,10 @@ final class Enrolment {
 
   /** One that counts now, and is in its {@link #file}. */
   Key key() throws IOException {
+    if (!isGiven()) {
+      requireOwn(own);
+      requireOwn(authority);
+    }
     Optional<Key> found =
         isGiven() || Files.exists(own.path()) ? Optional.of(own.read()) : Optional.empty();
     if (isGiven()) {
@@ -176,7 +180,7 @@ final class Enrolment {
    * A node that was never given a token needs none later either: for more roles, after a long time,
    * or in the place of one that was given up.
    */
-  private Optional<Token> ownInvitation(Optional<Key> found, Optional<Key> key) {
+  private Optional<Token> ownInvitation(Optional<Key> found, Optional<Key> key) throws IOException {
     boolean fits =
         key.filter(Enrolment::isValid)
             .flatMap(Key::bearer)
@@ -184,7 +188,16 @@ final class Enrolment {
             .isPresent();
     return found.isEmpty() || fits || has(AUTHORITY)
         ? invitation
-        : seeds.invitation(local -> local.authorities().equals(found.get().authorities()));
+        : seeds.awaitInvitation(local -> local.authorities().equals(found.get().authorities()));
+  }
+
+  /** Who has put it there could make keys for the cluster. */
+  private static void requireOwn(KeyFile key) throws IOException {
+    if (Files.exists(key.path()) && !key.isOf(Files.getOwner(Path.of("/proc/self")))) {
+      throw new IOException(
+          "%s belongs to another user; run the node as that one, or chown the file if you trust it"
+              .formatted(key.path()));
+    }
   }
 
   /** Who has the authority needs nobody, however long it was away. */

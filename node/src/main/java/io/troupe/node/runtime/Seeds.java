@@ -54,14 +54,18 @@ final class Seeds {
   Optional<Token> invitation() throws IOException {
     List<String> others = others();
     boolean mayBegin = others.isEmpty() || !others.getFirst().equals(options.seeds().getFirst());
-    Duration limit = options.config().getDuration("troupe.node.join-timeout");
+    Duration limit = limit();
     long end = System.nanoTime() + limit.toNanos();
     while (true) {
       List<String> silent = new ArrayList<>();
       List<String> closed = new ArrayList<>();
+      boolean isAnyThere = false;
       for (String seed : others) {
-        switch (Probe.look(seed)) {
-          case Probe.Seen.Nobody(String why) -> silent.add(seed + " (" + why + ")");
+        switch (look(seed)) {
+          case Probe.Seen.Nobody(String why, boolean listens) -> {
+            silent.add(seed + " (" + why + ")");
+            isAnyThere |= listens;
+          }
           case Probe.Seen.Open open -> {}
           case Probe.Seen.Closed seen -> {
             Optional<Token> token = invitation(seen::isOf);
@@ -80,7 +84,7 @@ final class Seeds {
         }
       } else if (silent.size() < others.size()) {
         return Optional.empty();
-      } else if (mayBegin) {
+      } else if (mayBegin && !isAnyThere) {
         LOG.warn(
             "security=none event=begins-open hint=\"whoever reaches a port can read and change everything; a cluster is closed where its first node has role dir and no --seed, see docs/keys.md\"");
         return Optional.empty();
@@ -93,8 +97,24 @@ final class Seeds {
     }
   }
 
+  /** Waits where a seed is on this machine: all may have been started at once. */
+  Optional<Token> awaitInvitation(Predicate<Key> isOfCluster) throws IOException {
+    long end = System.nanoTime() + limit().toNanos();
+    boolean waits = others().stream().anyMatch(LocalNodes::isHere);
+    Optional<Token> token = invitation(isOfCluster);
+    while (token.isEmpty() && waits && System.nanoTime() - end < 0) {
+      pause();
+      token = invitation(isOfCluster);
+    }
+    return token;
+  }
+
+  private Duration limit() {
+    return options.config().getDuration("troupe.node.join-timeout");
+  }
+
   /** Of a node with role dir and such a key that this user runs on this machine. */
-  Optional<Token> invitation(Predicate<Key> isOfCluster) {
+  private Optional<Token> invitation(Predicate<Key> isOfCluster) {
     for (Config local : LocalNodes.offices(options.config(), isOfCluster)) {
       String office = local.getString(LocalNodes.OFFICE);
       try {
@@ -117,6 +137,12 @@ final class Seeds {
       }
     }
     return Optional.empty();
+  }
+
+  /** A closed one that is just ending hangs up as an open one does. */
+  private static Probe.Seen look(String seed) {
+    Probe.Seen seen = Probe.look(seed);
+    return seen instanceof Probe.Seen.Open ? Probe.look(seed) : seen;
   }
 
   private static IOException refusedBy(String seed) {

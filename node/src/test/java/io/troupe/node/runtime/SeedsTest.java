@@ -2,6 +2,7 @@ package io.troupe.node.runtime;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
@@ -102,14 +103,16 @@ final class SeedsTest {
     return server;
   }
 
-  /** Hangs up on TLS, once. */
+  /** Hangs up on TLS. */
   private String open() throws IOException {
     ServerSocket server = listener();
     Thread.ofVirtual()
         .start(
             new FutureTask<>(
                 () -> {
-                  server.accept().close();
+                  while (!server.isClosed()) {
+                    server.accept().close();
+                  }
                   return true;
                 }));
     return "127.0.0.1:" + server.getLocalPort();
@@ -185,6 +188,31 @@ final class SeedsTest {
     Key key = closedWith(Set.of(Role.DIR), self, own(closed(authority, Role.DIR)));
 
     assertThat(key.authorities()).isEqualTo(authority.key().authorities());
+  }
+
+  @Test
+  void theFirstSeedBeginsNothingWhileAnotherStandsStill() throws IOException {
+    joinTimeout = "1ms";
+    String still = "127.0.0.1:" + listener().getLocalPort();
+
+    assertThatThrownBy(() -> of(Set.of(Role.DIR), "127.0.0.1:2551", still).mode())
+        .hasMessageContaining("stands still");
+  }
+
+  @Test
+  void nobodyTakesAKeyThatAnotherUserHasPutThere() throws IOException {
+    assumeTrue(Files.getAttribute(home, "unix:uid").equals(0), "root alone gives files away");
+    List<String> seed = List.of(own(closed(authority, Role.DIR)));
+    Path pointedTo = KeyFile.of(LocalNodes.complete(config(), seed)).orElseThrow().path();
+    Path planted = data.resolve(Enrolment.AUTHORITY);
+    new KeyFile(planted).write(authority.key());
+
+    Files.setAttribute(pointedTo, "unix:uid", 4711);
+    Files.setAttribute(planted, "unix:uid", 4711);
+
+    assertThat(KeyFile.of(LocalNodes.complete(config(), seed))).isEmpty();
+    assertThatThrownBy(() -> closedWith(Set.of(Role.DIR)))
+        .hasMessageContaining("belongs to another user");
   }
 
   @Test

@@ -76,7 +76,7 @@ public final class LocalNodes {
       return config;
     }
     return nodes.stream()
-        .flatMap(node -> left(config, name(node)::equals).stream())
+        .flatMap(node -> left(config, isHere(node), name(node)::equals).stream())
         .findFirst()
         .or(() -> nodes.stream().flatMap(node -> byAnotherName(config, node).stream()).findFirst())
         .map(found -> (mode.isPresent() ? found.withoutPath(Mode.KEY) : found).withFallback(config))
@@ -86,7 +86,7 @@ public final class LocalNodes {
   /** Files outlast their nodes, so that who listens there now has to say which is meant. */
   private static Optional<Config> byAnotherName(Config config, String node) {
     String ending = name(node.substring(node.lastIndexOf(':')));
-    List<Config> atPort = left(config, name -> name.endsWith(ending));
+    List<Config> atPort = left(config, true, name -> name.endsWith(ending));
     return !atPort.isEmpty() && isHere(node) && Probe.look(node) instanceof Probe.Seen.Closed seen
         ? atPort.stream().filter(found -> has(found, seen::isOf)).findFirst()
         : Optional.empty();
@@ -94,7 +94,7 @@ public final class LocalNodes {
 
   /** The settings of the nodes that issue keys and have such a one, the last started first. */
   public static List<Config> offices(Config config, Predicate<Key> key) {
-    return left(config, name -> name.endsWith(SUFFIX)).stream()
+    return left(config, true, name -> name.endsWith(SUFFIX)).stream()
         .filter(found -> !found.getString(OFFICE).isEmpty() && has(found, key))
         .toList();
   }
@@ -118,26 +118,35 @@ public final class LocalNodes {
     }
   }
 
-  /** What the files of such names say whose keys are still there, the newest first. */
-  private static List<Config> left(Config config, Predicate<String> name) {
+  /**
+   * What the files of such names say whose keys are still there, the newest first.
+   *
+   * @param isHere whether a node of this machine is meant: of others the user of the units has no
+   *     say
+   */
+  private static List<Config> left(Config config, boolean isHere, Predicate<String> name) {
     record Left(File file, long at) {}
-    return PointerPlaces.all(config).stream()
+    return PointerPlaces.all(config, isHere).stream()
         .flatMap(place -> Stream.ofNullable(place.toFile().listFiles()).flatMap(Arrays::stream))
         .filter(file -> name.test(file.getName()))
         .map(file -> new Left(file, file.lastModified()))
         .sorted(Comparator.comparingLong(Left::at).reversed())
         .flatMap(left -> read(left.file()).stream())
-        .filter(found -> KeyFile.of(found).filter(key -> Files.exists(key.path())).isPresent())
         .toList();
   }
 
   private static Optional<Config> read(File file) {
     try {
       Config all = ConfigFactory.parseFile(file);
-      return Optional.of(
+      Config found =
           ConfigFactory.parseMap(
-              KEYS.stream().collect(Collectors.toMap(key -> key, all::getString)), file.getPath()));
-    } catch (ConfigException e) {
+              KEYS.stream().collect(Collectors.toMap(key -> key, all::getString)), file.getPath());
+      Optional<KeyFile> key = KeyFile.of(found);
+      // A node that was killed leaves it, and anybody may have put a key where its own was.
+      return key.isPresent() && key.get().isOf(Files.getOwner(file.toPath()))
+          ? Optional.of(found)
+          : Optional.empty();
+    } catch (ConfigException | IOException e) {
       return Optional.empty();
     }
   }

@@ -37,12 +37,13 @@ final class PointerPlaces {
   }
 
   /** Where it looks; mount(8) and cron have another environment than a shell. */
-  static List<Path> all(Config config) {
+  static List<Path> all(Config config, boolean withUnits) {
     if (!config.getString(KEY).equals(AUTO)) {
       return List.of(own(config));
     }
     return Stream.concat(
-            Stream.concat(xdg().stream(), Stream.of(home(), OF_UNITS))
+            Stream.concat(
+                    xdg().stream(), withUnits ? Stream.of(home(), OF_UNITS) : Stream.of(home()))
                 .filter(Path::isAbsolute)
                 .map(PointerPlaces::nodes),
             temporary(tmp(), false).stream())

@@ -32,8 +32,9 @@ public final class Probe {
      * Nobody, or not yet.
      *
      * @param why for people
+     * @param listens though it says nothing
      */
-    record Nobody(String why) implements Seen {}
+    record Nobody(String why, boolean listens) implements Seen {}
 
     /** Somebody who knows no TLS. */
     record Open() implements Seen {}
@@ -81,11 +82,11 @@ public final class Probe {
       }
       boolean isThere = plain.isConnected();
       return switch (e) {
-        case UnknownHostException u -> new Seen.Nobody("the name has no address");
-        case ConnectException c -> new Seen.Nobody("no process listens there");
+        case UnknownHostException u -> new Seen.Nobody("the name has no address", false);
+        case ConnectException c -> new Seen.Nobody("no process listens there", false);
         case SocketTimeoutException t when isThere ->
-            new Seen.Nobody("is no node, or stands still");
-        default -> isThere ? new Seen.Open() : new Seen.Nobody("cannot be reached");
+            new Seen.Nobody("is no node, or stands still", true);
+        default -> isThere ? new Seen.Open() : new Seen.Nobody("cannot be reached", false);
       };
     }
   }
