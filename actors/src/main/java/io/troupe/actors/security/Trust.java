@@ -1,5 +1,6 @@
 package io.troupe.actors.security;
 
+import io.troupe.actors.access.Grant;
 import java.io.IOException;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
@@ -39,6 +40,9 @@ public final class Trust extends X509ExtendedTrustManager {
   private volatile boolean admitted;
   private volatile Optional<Bearer> bearer = Optional.empty();
   private volatile Optional<String> refusal = Optional.empty();
+
+  /** Shown by who has logged in. Its connections end with it: nobody withdraws who has left. */
+  private volatile Optional<X509Certificate> login = Optional.empty();
 
   /**
    * For one connection.
@@ -91,6 +95,10 @@ public final class Trust extends X509ExtendedTrustManager {
   /** Why the other side is not let in, or not any more. */
   public Optional<String> refusal() {
     Optional<Bearer> known = bearer;
+    Optional<String> over = login.flatMap(shown -> Key.whyInvalid(shown, Instant.now()));
+    if (known.isPresent() && over.isPresent()) {
+      return Optional.of("the key of " + known.get() + " " + over.get());
+    }
     return known.isPresent() && isWithdrawn.test(known.get())
         ? Optional.of(withdrawn(known.get()))
         : refusal;
@@ -133,6 +141,7 @@ public final class Trust extends X509ExtendedTrustManager {
     if (Bearer.isUnreadable(chain[0].getSubjectX500Principal().getName())) {
       throw refuse(whose + " has rights that this version does not know");
     }
+    login = shown.flatMap(Bearer::grant).filter(Grant::isLogin).map(grant -> chain[0]);
     bearer = shown;
     admitted = true;
   }
