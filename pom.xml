@@ -48,6 +48,7 @@
     <agrona.version>2.4.1</agrona.version>
     <kryo.version>5.6.2</kryo.version>
     <bouncycastle.version>1.87</bouncycastle.version>
+    <nimbus.version>10.5</nimbus.version>
     <picocli.version>4.7.7</picocli.version>
     <slf4j.version>2.0.17</slf4j.version>
     <logback.version>1.5.21</logback.version>
@@ -127,6 +128,11 @@
         <version>${bouncycastle.version}</version>
         <type>pom</type>
         <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>com.nimbusds</groupId>
+        <artifactId>nimbus-jose-jwt</artifactId>
+        <version>${nimbus.version}</version>
       </dependency>
       <dependency>
         <groupId>info.picocli</groupId>

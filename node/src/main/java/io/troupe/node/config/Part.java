@@ -9,6 +9,7 @@ import io.troupe.fuse.FuseSettings;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.lease.LeaseSettings;
 import io.troupe.mrc.volume.VolumeSettings;
+import io.troupe.node.login.LoginSettings;
 import io.troupe.osd.OsdSettings;
 import io.troupe.sharding.directory.DirectoryLimits;
 import io.troupe.sharding.directory.DirectoryReplicas;
@@ -28,6 +29,7 @@ import org.slf4j.LoggerFactory;
 public enum Part {
   NODE("troupe.node"),
   SECURITY("troupe.tls"),
+  LOGIN(LoginSettings.SECTION),
   LEASES("troupe.lease"),
   DIRECTORY("troupe.directory"),
   DURABILITY("troupe.mrc"),
@@ -54,6 +56,7 @@ public enum Part {
     return switch (this) {
       case NODE -> node(c);
       case SECURITY -> Mode.of(c);
+      case LOGIN -> LoginSettings.of(c);
       case LEASES -> LeaseSettings.of(c.getConfig(section));
       case DIRECTORY -> List.of(DirectoryReplicas.of(c), DirectoryLimits.of(c.getConfig("troupe")));
       case DURABILITY ->

@@ -1,0 +1,57 @@
+package io.troupe.node.login;
+
+import io.troupe.actors.security.Pem;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.CRL;
+import java.security.cert.CertificateFactory;
+import java.security.cert.X509Certificate;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import javax.net.ssl.TrustManagerFactory;
+import javax.net.ssl.X509TrustManager;
+
+/**
+ * Authorities other than the cluster's, as a file of PEM names them.
+ *
+ * @param rules the JDK's for paths of certificates that end at one of them
+ * @param revoked the lists in that file, which count as they are: the operator has put them there
+ */
+public record Issuers(X509TrustManager rules, List<CRL> revoked) {
+  private static final Pattern LIST =
+      Pattern.compile("-----BEGIN X509 CRL-----[^-]*-----END X509 CRL-----");
+
+  /** Throws with a line that names the file. */
+  public static Issuers read(Path file) throws IOException {
+    if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
+      throw new IOException("cannot read the authorities " + file);
+    }
+    String text = Files.readString(file, StandardCharsets.ISO_8859_1);
+    try {
+      KeyStore store = KeyStore.getInstance("PKCS12");
+      store.load(null, null);
+      for (X509Certificate authority : Pem.certificates(text)) {
+        store.setCertificateEntry("authority-" + store.size(), authority);
+      }
+      TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
+      factory.init(store);
+      List<CRL> revoked = new ArrayList<>();
+      for (Matcher m = LIST.matcher(text); m.find(); ) {
+        revoked.add(
+            CertificateFactory.getInstance("X.509")
+                .generateCRL(
+                    new ByteArrayInputStream(m.group().getBytes(StandardCharsets.ISO_8859_1))));
+      }
+      return new Issuers((X509TrustManager) factory.getTrustManagers()[0], List.copyOf(revoked));
+    } catch (GeneralSecurityException e) {
+      throw new IOException("cannot use the authorities " + file + ": " + e.getMessage(), e);
+    }
+  }
+}

@@ -1,0 +1,75 @@
+package io.troupe.node.login;
+
+import com.typesafe.config.Config;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * What {@code troupe.login} says to all plug-ins alike; application.conf explains each.
+ *
+ * @param authentication names of plug-ins; none where logins are off
+ * @param volume empty for all
+ */
+public record LoginSettings(
+    List<String> authentication,
+    String mapping,
+    int port,
+    Duration lifetime,
+    long lowestUid,
+    Optional<String> volume,
+    Optional<Path> plugins) {
+  public static final String SECTION = "troupe.login";
+
+  private static final int HIGHEST_PORT = 65_535;
+  private static final Duration SHORTEST = Duration.ofSeconds(10);
+  private static final Duration LONGEST = Duration.ofDays(30);
+
+  public LoginSettings {
+    authentication = List.copyOf(authentication);
+    require(port >= 0 && port <= HIGHEST_PORT, "port must be up to " + HIGHEST_PORT);
+    require(
+        lifetime.compareTo(SHORTEST) >= 0 && lifetime.compareTo(LONGEST) <= 0,
+        "lifetime must be 10s to 30d");
+    require(lowestUid >= 1, "lowest-uid must be 1 or more: nobody logs in as root");
+  }
+
+  private static void require(boolean holds, String what) {
+    if (!holds) {
+      throw new IllegalArgumentException(SECTION + "." + what);
+    }
+  }
+
+  /** Of all of a node's settings. */
+  public static LoginSettings of(Config config) {
+    Config c = config.getConfig(SECTION);
+    return new LoginSettings(
+        Arrays.stream(c.getString("authentication").split("[,\\s]+", -1))
+            .filter(name -> !name.isEmpty())
+            .distinct()
+            .toList(),
+        c.getString("mapping"),
+        c.getInt("port"),
+        c.getDuration("lifetime"),
+        c.getLong("lowest-uid"),
+        text(config, "volume"),
+        text(config, "plugins").map(Path::of));
+  }
+
+  /** Of a key below the section; empty where its value is. */
+  public static Optional<String> text(Config config, String key) {
+    return Optional.of(config.getString(SECTION + "." + key)).filter(value -> !value.isEmpty());
+  }
+
+  /** The same of one that has to be set. */
+  public static String required(Config config, String key) {
+    return text(config, key)
+        .orElseThrow(() -> new IllegalArgumentException(SECTION + "." + key + " has to be set"));
+  }
+
+  public boolean isOn() {
+    return !authentication.isEmpty();
+  }
+}

@@ -1,0 +1,64 @@
+package io.troupe.node.login;
+
+import com.typesafe.config.Config;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.util.Optional;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
+
+/** How plug-ins reach the servers that they ask: with TLS, or on this machine. */
+public final class Servers {
+  private Servers() {}
+
+  /**
+   * An address that nobody can listen in on.
+   *
+   * @param what is called so in the line that says why it is not
+   * @param plain the scheme without TLS, which an s makes the one with
+   */
+  public static URI address(String what, String text, String plain) {
+    try {
+      URI uri = new URI(text);
+      if (uri.getHost() != null
+          && uri.getUserInfo() == null
+          && ((plain + "s").equals(uri.getScheme())
+              || (plain.equals(uri.getScheme()) && isLoopback(uri.getHost())))) {
+        return uri;
+      }
+    } catch (URISyntaxException e) {
+      throw new IllegalArgumentException(what + " is no URL: " + e.getReason());
+    }
+    throw new IllegalArgumentException(
+        "%1$s must be %2$ss://HOST, or %2$s:// with localhost or a loopback address"
+            .formatted(what, plain));
+  }
+
+  /** Without a look-up, which could tell something else later. */
+  private static boolean isLoopback(String host) {
+    try {
+      return host.equals("localhost") || InetAddress.ofLiteral(host).isLoopbackAddress();
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
+  }
+
+  /** Believes {@code troupe.login.server-authorities}, or else whom Java believes. */
+  public static SSLContext tls(Config config) throws IOException {
+    Optional<Path> file = LoginSettings.text(config, "server-authorities").map(Path::of);
+    try {
+      if (file.isEmpty()) {
+        return SSLContext.getDefault();
+      }
+      SSLContext context = SSLContext.getInstance("TLS");
+      context.init(null, new TrustManager[] {Issuers.read(file.get()).rules()}, null);
+      return context;
+    } catch (GeneralSecurityException e) {
+      throw new IOException("cannot use TLS for logins: " + e.getMessage(), e);
+    }
+  }
+}

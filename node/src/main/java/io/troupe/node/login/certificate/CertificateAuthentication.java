@@ -1,0 +1,75 @@
+package io.troupe.node.login.certificate;
+
+import com.typesafe.config.Config;
+import io.troupe.actors.security.Key;
+import io.troupe.node.login.Authentication;
+import io.troupe.node.login.Issuers;
+import io.troupe.node.login.LoginSettings;
+import io.troupe.node.login.Proof;
+import io.troupe.node.login.Verdict;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.security.cert.CertificateException;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import org.bouncycastle.asn1.ASN1String;
+import org.bouncycastle.asn1.x500.X500Name;
+import org.bouncycastle.asn1.x500.style.BCStyle;
+
+/**
+ * {@code certificate}: the user is the common name of one that a configured authority has issued.
+ */
+public final class CertificateAuthentication implements Authentication {
+  @Override
+  public String name() {
+    return "certificate";
+  }
+
+  @Override
+  public Check open(Config config) throws IOException {
+    Path file = Path.of(LoginSettings.required(config, "certificate.authorities"));
+    var unused = Issuers.read(file);
+    // Read each time, so that a new list of revoked ones counts at once.
+    return (proof, now) ->
+        proof instanceof Proof.Certificate shown
+            ? check(shown.chain(), Issuers.read(file), now)
+            : new Verdict.OtherKind();
+  }
+
+  private static Verdict check(List<X509Certificate> chain, Issuers issuers, Instant now) {
+    X509Certificate own = chain.getFirst();
+    Optional<String> invalid = Key.whyInvalid(own, now);
+    if (invalid.isPresent()) {
+      return new Verdict.Refused("the certificate " + invalid.get());
+    }
+    try {
+      issuers
+          .rules()
+          .checkClientTrusted(
+              chain.toArray(X509Certificate[]::new), own.getPublicKey().getAlgorithm());
+    } catch (CertificateException e) {
+      return new Verdict.Refused(
+          "the certificate is not one for clients, by an authority that this cluster believes");
+    }
+    if (issuers.revoked().stream().anyMatch(list -> chain.stream().anyMatch(list::isRevoked))) {
+      return new Verdict.Refused("the certificate was revoked");
+    }
+    List<String> names = commonNames(own);
+    return names.size() == 1
+        ? new Verdict.Proven(names.getFirst())
+        : new Verdict.Refused(
+            "the certificate has to have one common name, and has " + names.size());
+  }
+
+  private static List<String> commonNames(X509Certificate certificate) {
+    return Arrays.stream(
+            X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded()).getRDNs())
+        .flatMap(part -> Arrays.stream(part.getTypesAndValues()))
+        .filter(part -> part.getType().equals(BCStyle.CN))
+        .map(part -> part.getValue() instanceof ASN1String text ? text.getString() : "")
+        .toList();
+  }
+}

@@ -1,0 +1,33 @@
+package io.troupe.node.login.ldap;
+
+import com.typesafe.config.Config;
+import io.troupe.node.login.Authentication;
+import io.troupe.node.login.Proof;
+import io.troupe.node.login.Verdict;
+import java.io.IOException;
+import java.util.Optional;
+
+/** {@code ldap}: finds the user's entry, and binds as that with the password. */
+public final class LdapAuthentication implements Authentication {
+  @Override
+  public String name() {
+    return "ldap";
+  }
+
+  @Override
+  public Check open(Config config) throws IOException {
+    LdapServer server = new LdapServer(config);
+    return (proof, now) ->
+        proof instanceof Proof.Password said ? check(server, said) : new Verdict.OtherKind();
+  }
+
+  private static Verdict check(LdapServer server, Proof.Password said) throws IOException {
+    Optional<LdapEntry> entry = server.user(said.user(), "*");
+    if (entry.isEmpty()) {
+      return new Verdict.Refused("LDAP knows no such user");
+    }
+    return server.binds(entry.get(), said.password())
+        ? new Verdict.Proven(said.user())
+        : new Verdict.Refused("LDAP does not take that password for " + entry.get().dn());
+  }
+}

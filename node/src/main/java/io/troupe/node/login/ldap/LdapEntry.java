@@ -1,0 +1,35 @@
+package io.troupe.node.login.ldap;
+
+import java.io.IOException;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import javax.naming.NamingException;
+import javax.naming.directory.Attribute;
+import javax.naming.directory.SearchResult;
+
+/** What a search has found. */
+record LdapEntry(String dn, Map<String, List<String>> attributes) {
+  static LdapEntry of(SearchResult result) throws NamingException {
+    Map<String, List<String>> attributes = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
+    for (Attribute a : Collections.list(result.getAttributes().getAll())) {
+      attributes.put(
+          a.getID(), Collections.list(a.getAll()).stream().map(String::valueOf).toList());
+    }
+    return new LdapEntry(result.getNameInNamespace(), attributes);
+  }
+
+  List<String> values(String attribute) {
+    return attributes.getOrDefault(attribute, List.of());
+  }
+
+  /** A uid or gid. */
+  int number(String attribute) throws IOException {
+    try {
+      return Integer.parseUnsignedInt(String.join(" ", values(attribute)));
+    } catch (NumberFormatException e) {
+      throw new IOException(dn + " shows no " + attribute + " of 32 bits", e);
+    }
+  }
+}

@@ -1,0 +1,171 @@
+package io.troupe.node.login.ldap;
+
+import com.typesafe.config.Config;
+import io.troupe.node.login.LoginSettings;
+import io.troupe.node.login.Servers;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Properties;
+import javax.naming.Context;
+import javax.naming.InvalidNameException;
+import javax.naming.NamingEnumeration;
+import javax.naming.NamingException;
+import javax.naming.NamingSecurityException;
+import javax.naming.OperationNotSupportedException;
+import javax.naming.PartialResultException;
+import javax.naming.directory.DirContext;
+import javax.naming.directory.InitialDirContext;
+import javax.naming.directory.InvalidAttributeValueException;
+import javax.naming.directory.SearchControls;
+import javax.naming.directory.SearchResult;
+import javax.naming.ldap.LdapName;
+import javax.net.SocketFactory;
+
+/** The server that {@code troupe.login.ldap} names. Thread-safe. */
+final class LdapServer {
+  /** Of each wait. */
+  private static final int LIMIT_MILLIS = 3_000;
+
+  private static final int MOST_ENTRIES = 10_000;
+
+  /** As whom a connection is bound. */
+  private record Credentials(String dn, String password) {
+    @Override
+    public String toString() {
+      return dn;
+    }
+  }
+
+  private final URI url;
+  private final LdapName base;
+  private final Optional<Credentials> searcher;
+  private final SocketFactory tls;
+
+  LdapServer(Config config) throws IOException {
+    String key = LoginSettings.SECTION + ".ldap.";
+    url = Servers.address(key + "url", LoginSettings.required(config, "ldap.url"), "ldap");
+    if (url.getPath().length() > 1 || url.getQuery() != null) {
+      throw new IllegalArgumentException(
+          key + "url ends with host and port; " + key + "base says where to search");
+    }
+    try {
+      base = new LdapName(LoginSettings.required(config, "ldap.base"));
+    } catch (InvalidNameException e) {
+      throw new IllegalArgumentException(key + "base must be a name such as dc=example,dc=org");
+    }
+    searcher = searcher(config);
+    tls = Servers.tls(config).getSocketFactory();
+  }
+
+  private static Optional<Credentials> searcher(Config config) throws IOException {
+    Optional<String> dn = LoginSettings.text(config, "ldap.search-as");
+    if (dn.isEmpty()) {
+      return Optional.empty();
+    }
+    Path file = Path.of(LoginSettings.required(config, "ldap.password-file"));
+    String password = Files.readString(file).lines().findFirst().orElse("");
+    if (password.isEmpty()) {
+      throw new IOException(file + " has no password in its first line");
+    }
+    return Optional.of(new Credentials(dn.get(), password));
+  }
+
+  /**
+   * The entry whose uid is just that. The server also finds it by other case, and with blanks.
+   *
+   * @param kind its object class, or *
+   */
+  Optional<LdapEntry> user(String name, String kind) throws IOException {
+    List<LdapEntry> found =
+        search("(&(objectClass=" + kind + ")(uid={0}))", name, "uid", "uidNumber", "gidNumber")
+            .stream()
+            .filter(entry -> entry.values("uid").contains(name))
+            .toList();
+    if (found.size() > 1) {
+      throw new IOException("%s has %d entries with the uid %s".formatted(url, found.size(), name));
+    }
+    return found.stream().findFirst();
+  }
+
+  List<LdapEntry> groupsOf(String name) throws IOException {
+    return search("(&(objectClass=posixGroup)(memberUid={0}))", name, "gidNumber");
+  }
+
+  /** JNDI escapes the value as it puts it into the filter. */
+  @SuppressWarnings("BanJNDI") // asks for attributes and no objects, so nothing is deserialized
+  private List<LdapEntry> search(String filter, String value, String... attributes)
+      throws IOException {
+    SearchControls controls =
+        new SearchControls(
+            SearchControls.SUBTREE_SCOPE, MOST_ENTRIES, LIMIT_MILLIS, attributes, false, false);
+    List<LdapEntry> found = new ArrayList<>();
+    try {
+      DirContext context = connect(searcher);
+      try {
+        NamingEnumeration<SearchResult> results =
+            context.search(base, filter, new Object[] {value}, controls);
+        try {
+          while (results.hasMore()) {
+            found.add(LdapEntry.of(results.next()));
+          }
+        } catch (PartialResultException e) {
+          return found; // all that is left are references to other servers, which are not believed
+        } finally {
+          results.close();
+        }
+        return found;
+      } finally {
+        context.close();
+      }
+    } catch (NamingException e) {
+      throw failure(e);
+    }
+  }
+
+  /** Whether that is the entry's password. */
+  boolean binds(LdapEntry entry, String password) throws IOException {
+    if (password.isEmpty()) {
+      return false; // a server may take it, for an anonymous bind: RFC 4513, 5.1.2
+    }
+    try {
+      connect(Optional.of(new Credentials(entry.dn(), password))).close();
+      return true;
+    } catch (NamingSecurityException
+        | OperationNotSupportedException
+        | InvalidAttributeValueException e) {
+      return false; // by the last two some servers tell of a locked account
+    } catch (NamingException e) {
+      throw failure(e);
+    }
+  }
+
+  private DirContext connect(Optional<Credentials> as) throws NamingException {
+    Properties settings = new Properties();
+    settings.setProperty(Context.INITIAL_CONTEXT_FACTORY, "com.sun.jndi.ldap.LdapCtxFactory");
+    settings.setProperty(Context.PROVIDER_URL, url.toString());
+    settings.setProperty(Context.REFERRAL, "ignore");
+    settings.setProperty("java.naming.ldap.version", "3");
+    settings.setProperty("com.sun.jndi.ldap.connect.timeout", Integer.toString(LIMIT_MILLIS));
+    settings.setProperty("com.sun.jndi.ldap.read.timeout", Integer.toString(LIMIT_MILLIS));
+    settings.setProperty(Context.SECURITY_AUTHENTICATION, as.isPresent() ? "simple" : "none");
+    if (as.isPresent()) {
+      settings.setProperty(Context.SECURITY_PRINCIPAL, as.get().dn());
+      settings.setProperty(Context.SECURITY_CREDENTIALS, as.get().password());
+    }
+    if (url.getScheme().equals("ldaps")) {
+      settings.setProperty("java.naming.ldap.factory.socket", LdapSockets.class.getName());
+    }
+    return LdapSockets.with(tls, () -> new InitialDirContext(settings));
+  }
+
+  private IOException failure(NamingException e) {
+    Throwable cause = e.getRootCause();
+    return new IOException(
+        "cannot ask %s: %s".formatted(url, cause == null ? e.getExplanation() : cause), e);
+  }
+}

@@ -1,0 +1,56 @@
+package io.troupe.node.login.ldap;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import javax.naming.NamingException;
+import javax.net.SocketFactory;
+
+/**
+ * Public for JNDI alone, which takes a factory of sockets only as the name of a class, and asks
+ * that for one on the thread that connects.
+ */
+public final class LdapSockets extends SocketFactory {
+  private static final ScopedValue<SocketFactory> CURRENT = ScopedValue.newInstance();
+
+  private final SocketFactory sockets = CURRENT.get();
+
+  private LdapSockets() {}
+
+  /** Connects with those. */
+  static <T> T with(SocketFactory sockets, ScopedValue.CallableOp<T, NamingException> connect)
+      throws NamingException {
+    return ScopedValue.where(CURRENT, sockets).call(connect);
+  }
+
+  public static SocketFactory getDefault() {
+    return new LdapSockets();
+  }
+
+  @Override
+  public Socket createSocket() throws IOException {
+    return sockets.createSocket();
+  }
+
+  @Override
+  public Socket createSocket(String host, int port) throws IOException {
+    return sockets.createSocket(host, port);
+  }
+
+  @Override
+  public Socket createSocket(String host, int port, InetAddress from, int fromPort)
+      throws IOException {
+    return sockets.createSocket(host, port, from, fromPort);
+  }
+
+  @Override
+  public Socket createSocket(InetAddress host, int port) throws IOException {
+    return sockets.createSocket(host, port);
+  }
+
+  @Override
+  public Socket createSocket(InetAddress host, int port, InetAddress from, int fromPort)
+      throws IOException {
+    return sockets.createSocket(host, port, from, fromPort);
+  }
+}

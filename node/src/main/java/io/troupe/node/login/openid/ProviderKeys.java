@@ -1,0 +1,121 @@
+package io.troupe.node.login.openid;
+
+import com.nimbusds.jose.JWSHeader;
+import com.nimbusds.jose.jwk.JWK;
+import com.nimbusds.jose.jwk.JWKMatcher;
+import com.nimbusds.jose.jwk.JWKSelector;
+import com.nimbusds.jose.jwk.JWKSet;
+import com.nimbusds.jose.util.JSONObjectUtils;
+import io.troupe.node.login.Servers;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.text.ParseException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import javax.net.ssl.SSLContext;
+
+/**
+ * The keys by which a provider signs now, found as OpenID Connect Discovery 1.0 says. Thread-safe.
+ */
+final class ProviderKeys {
+  /** For so long a key counts that the provider has taken back. */
+  private static final Duration KEPT = Duration.ofMinutes(5);
+
+  /** Anybody can name a key that is unknown; the provider is not asked more often for that. */
+  private static final Duration PAUSE = Duration.ofSeconds(10);
+
+  private static final long LIMIT_SECONDS = 4;
+  private static final long MOST_BYTES = 1 << 20;
+  private static final int OK = 200;
+
+  private final URI issuer;
+  private final SSLContext tls;
+  private JWKSet keys = new JWKSet();
+  private Instant fetched = Instant.EPOCH;
+  private Instant asked = Instant.EPOCH;
+  private Optional<String> failure = Optional.empty();
+
+  ProviderKeys(URI issuer, SSLContext tls) {
+    this.issuer = issuer;
+    this.tls = tls;
+  }
+
+  /** Those that may have signed what has that header. */
+  synchronized List<JWK> fitting(JWSHeader header, Instant now) throws IOException {
+    JWKSelector selector = new JWKSelector(JWKMatcher.forJWSHeader(header));
+    if (isWithin(KEPT, fetched, now) && !selector.select(keys).isEmpty()) {
+      return selector.select(keys);
+    }
+    if (!isWithin(PAUSE, asked, now)) {
+      asked = now;
+      try {
+        keys = fetch();
+        fetched = now;
+        failure = Optional.empty();
+      } catch (IOException | ParseException | RuntimeException e) {
+        // Whatever the parser throws: the former keys must not pass for fresh ones.
+        failure = Optional.of("cannot get the keys of " + issuer + ": " + e.getMessage());
+      }
+    }
+    if (failure.isPresent()) {
+      throw new IOException(failure.get());
+    }
+    return selector.select(keys);
+  }
+
+  /** A clock may be set back. */
+  private static boolean isWithin(Duration time, Instant then, Instant now) {
+    return Duration.between(then, now).abs().compareTo(time) < 0;
+  }
+
+  private JWKSet fetch() throws IOException, ParseException {
+    String path = issuer.toString().replaceFirst("/$", "") + "/.well-known/openid-configuration";
+    Map<String, Object> about = JSONObjectUtils.parse(get(URI.create(path)));
+    if (!issuer.toString().equals(about.get("issuer"))) {
+      throw new IOException("it calls itself " + about.get("issuer"));
+    }
+    URI where = Servers.address("its jwks_uri", String.valueOf(about.get("jwks_uri")), "http");
+    if (issuer.getScheme().equals("https") && !where.getScheme().equals("https")) {
+      throw new IOException("its jwks_uri is without TLS");
+    }
+    return JWKSet.parse(get(where));
+  }
+
+  /** Follows no redirection. */
+  private String get(URI uri) throws IOException {
+    HttpClient client =
+        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).sslContext(tls).build();
+    try {
+      HttpResponse<String> answer =
+          client
+              .sendAsync(
+                  HttpRequest.newBuilder(uri).build(),
+                  BodyHandlers.limiting(BodyHandlers.ofString(), MOST_BYTES))
+              .get(LIMIT_SECONDS, TimeUnit.SECONDS);
+      if (answer.statusCode() != OK) {
+        throw new IOException(uri + " answers " + answer.statusCode());
+      }
+      return answer.body();
+    } catch (ExecutionException e) {
+      throw new IOException(uri + ": " + e.getCause(), e);
+    } catch (TimeoutException e) {
+      throw new IOException(uri + " has not answered within " + LIMIT_SECONDS + " s", e);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted");
+    } finally {
+      client.shutdownNow();
+    }
+  }
+}

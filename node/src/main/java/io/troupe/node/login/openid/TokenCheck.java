@@ -1,0 +1,112 @@
+package io.troupe.node.login.openid;
+
+import com.nimbusds.jose.JOSEException;
+import com.nimbusds.jose.JOSEObjectType;
+import com.nimbusds.jose.JWSAlgorithm;
+import com.nimbusds.jose.crypto.ECDSAVerifier;
+import com.nimbusds.jose.crypto.RSASSAVerifier;
+import com.nimbusds.jose.jwk.ECKey;
+import com.nimbusds.jose.jwk.JWK;
+import com.nimbusds.jose.jwk.RSAKey;
+import com.nimbusds.jwt.JWTClaimsSet;
+import com.nimbusds.jwt.SignedJWT;
+import io.troupe.node.login.Authentication;
+import io.troupe.node.login.Proof;
+import io.troupe.node.login.Verdict;
+import java.io.IOException;
+import java.text.ParseException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Date;
+import java.util.Optional;
+import java.util.regex.Pattern;
+
+/**
+ * Whether a token counts: RFC 8725, and OpenID Connect Core 1.0, 3.1.3.7.
+ *
+ * @param claim that has the user's name
+ */
+record TokenCheck(String issuer, String audience, String claim, ProviderKeys keys)
+    implements Authentication.Check {
+  /** Between the provider's clock and this one. */
+  private static final Duration SKEW = Duration.ofMinutes(1);
+
+  private static final int LEAST_RSA_BITS = 2048;
+
+  /** A provider signs others, too, such as those that tell of a logout. */
+  private static final Pattern TYPES = Pattern.compile("(?i)(application/)?(at\\+)?jwt");
+
+  @Override
+  public Verdict of(Proof proof, Instant now) throws IOException {
+    if (!(proof instanceof Proof.Token token)) {
+      return new Verdict.OtherKind();
+    }
+    SignedJWT signed;
+    JWTClaimsSet claims;
+    try {
+      signed = SignedJWT.parse(token.text());
+      claims = signed.getJWTClaimsSet();
+    } catch (ParseException | RuntimeException e) {
+      // The parser fails on JSON's null with the latter, and its messages may quote the token.
+      return refused("is no signed JWT");
+    }
+    return check(signed, claims, now);
+  }
+
+  private Verdict check(SignedJWT token, JWTClaimsSet claims, Instant now) throws IOException {
+    JWSAlgorithm algorithm = token.getHeader().getAlgorithm();
+    if (!JWSAlgorithm.Family.RSA.contains(algorithm)
+        && !JWSAlgorithm.Family.EC.contains(algorithm)) {
+      return refused("is signed neither with RSA nor with ECDSA");
+    }
+    JOSEObjectType type = token.getHeader().getType();
+    if (type != null && !TYPES.matcher(type.getType()).matches()) {
+      return refused("is neither an ID token nor an access token");
+    }
+    if (!issuer.equals(claims.getIssuer())) {
+      return refused("is not of " + issuer);
+    }
+    if (keys.fitting(token.getHeader(), now).stream().noneMatch(key -> hasSigned(key, token))) {
+      return refused("is not signed by a key of " + issuer);
+    }
+    return check(claims, now);
+  }
+
+  private static boolean hasSigned(JWK key, SignedJWT token) {
+    try {
+      return switch (key) {
+        case RSAKey rsa -> rsa.size() >= LEAST_RSA_BITS && token.verify(new RSASSAVerifier(rsa));
+        case ECKey ec -> token.verify(new ECDSAVerifier(ec));
+        default -> false;
+      };
+    } catch (JOSEException e) {
+      return false; // as for a key of another curve
+    }
+  }
+
+  private Verdict check(JWTClaimsSet claims, Instant now) {
+    if (claims.getAudience().stream().noneMatch(audience::equals)) {
+      return refused("is not for the audience " + audience);
+    }
+    Optional<Instant> until = Optional.ofNullable(claims.getExpirationTime()).map(Date::toInstant);
+    if (until.isEmpty() || now.minus(SKEW).isAfter(until.get())) {
+      return refused(
+          until.map(end -> "has expired at " + end).orElse("does not say when it expires"));
+    }
+    Optional<Instant> from = Optional.ofNullable(claims.getNotBeforeTime()).map(Date::toInstant);
+    if (from.filter(now.plus(SKEW)::isBefore).isPresent()) {
+      return refused("is not valid before " + from.get());
+    }
+    if (claim.equals("email")
+        && !String.valueOf(claims.getClaim("email_verified")).equals("true")) {
+      return refused("has an email address that the provider has not verified");
+    }
+    return claims.getClaim(claim) instanceof String user
+        ? new Verdict.Proven(user)
+        : refused("has no claim " + claim);
+  }
+
+  private static Verdict refused(String why) {
+    return new Verdict.Refused("the token " + why);
+  }
+}

@@ -1,0 +1,72 @@
+package io.troupe.node.login.system;
+
+import com.typesafe.config.Config;
+import io.troupe.mrc.namespace.Accounts;
+import io.troupe.node.login.UserIds;
+import io.troupe.node.login.UserMapping;
+import java.io.IOException;
+import java.io.InterruptedIOException;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+
+/** {@code system}: as getent(1) and id(1) tell on the node's machine. */
+public final class SystemMapping implements UserMapping {
+  private static final long LIMIT_SECONDS = 4;
+  private static final int MOST_BYTES = 1 << 20;
+
+  /** By which getent ends for what it does not find. */
+  private static final int NOT_FOUND = 2;
+
+  @Override
+  public String name() {
+    return "system";
+  }
+
+  @Override
+  public Accounts open(Config config) {
+    return SystemMapping::account;
+  }
+
+  private static Optional<UserIds> account(String user) throws IOException {
+    // name:password:uid:gid:…
+    String[] entry = run("getent", "--", "passwd", user).orElse("").split(":", -1);
+    // A number finds who has that uid, and some name services ignore case.
+    if (entry.length < 4 || !entry[0].equals(user)) {
+      return Optional.empty();
+    }
+    String groups = run("id", "-G", "--", user).orElse("");
+    try {
+      List<Integer> further =
+          Arrays.stream(groups.split(" ", -1)).map(Integer::parseUnsignedInt).toList();
+      return Optional.of(
+          new UserIds(
+              Integer.parseUnsignedInt(entry[2]), Integer.parseUnsignedInt(entry[3]), further));
+    } catch (NumberFormatException e) {
+      throw new IOException("getent and id tell no numbers for " + user, e);
+    }
+  }
+
+  private static Optional<String> run(String... command) throws IOException {
+    Process process =
+        new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();
+    CompletableFuture.delayedExecutor(LIMIT_SECONDS, TimeUnit.SECONDS)
+        .execute(process::destroyForcibly);
+    try (var out = process.getInputStream()) {
+      String said = new String(out.readNBytes(MOST_BYTES), StandardCharsets.UTF_8).strip();
+      int code = process.waitFor();
+      if (code != 0 && code != NOT_FOUND) {
+        throw new IOException(
+            "%s has failed with %d, or taken more than %d s"
+                .formatted(command[0], code, LIMIT_SECONDS));
+      }
+      return code == 0 ? Optional.of(said) : Optional.empty();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new InterruptedIOException("interrupted while " + command[0] + " ran");
+    }
+  }
+}
