@@ -11,23 +11,26 @@ import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParentCommand;
+import picocli.CommandLine.Spec;
 
 /** {@code troupe invite}. */
 @Command(
     name = "invite",
     description =
-        "Print a token with which one node can join a closed cluster: troupe node --join TOKEN.",
+        "Print a token with which one node can join a closed cluster: troupe node --join TOKEN. Or the word with which people log in: troupe login WORD.",
     mixinStandardHelpOptions = true)
 final class InviteCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
+  @Spec private CommandSpec spec = CommandSpec.create();
   @Mixin private final AtOffice office = new AtOffice();
 
   @Option(
       names = "--roles",
       paramLabel = "ROLE",
-      required = true,
       split = ",",
       description = "what the node is to do: ${COMPLETION-CANDIDATES}")
   private List<Role> roles = List.of();
@@ -38,8 +41,24 @@ final class InviteCommand implements Callable<Integer> {
       description = "for how long it can be used, up to 1440 (default: ${DEFAULT-VALUE})")
   private int minutes = 30;
 
+  @Option(
+      names = "--users",
+      description = "for all who may log in, and for any time; it is no secret")
+  private boolean isForUsers;
+
   @Override
   public Integer call() throws IOException {
+    if (isForUsers == !roles.isEmpty()) {
+      throw new ParameterException(spec.commandLine(), "it takes either --roles or --users");
+    }
+    if (isForUsers) {
+      if (spec.commandLine().getParseResult().hasMatchedOption("--minutes")) {
+        throw new ParameterException(
+            spec.commandLine(), "the word of --users does not expire, and takes no --minutes");
+      }
+      System.out.println(office.ask(TroupeCommand.of(parent), Clerk.INVITE_USERS).getFirst());
+      return 0;
+    }
     String seconds = Long.toString(Duration.ofMinutes(minutes).toSeconds());
     System.out.println(
         office

@@ -43,6 +43,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       OsdCommand.class,
       GiveUpCommand.class,
       InviteCommand.class,
+      LoginCommand.class,
       ClientCommand.class,
       KeyCommand.class,
       QuotaCommand.class,

@@ -22,7 +22,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * What an {@link Office} answers, and to whom: {@link #JOIN} to who knows an invitation's secret,
- * {@link OfficeWords#RENEW} to who has a key, all else to nodes with role dir. Thread-safe.
+ * {@link OfficeWords#RENEW} to who has a key other than a login's, all else to nodes with role dir.
+ * Thread-safe.
  */
 public final class Clerk {
   private static final Logger LOG = LoggerFactory.getLogger(Clerk.class);
@@ -38,6 +39,9 @@ public final class Clerk {
    * chain.
    */
   public static final String CREATE = "create";
+
+  /** Answered with a {@link LoginWord}. */
+  public static final String INVITE_USERS = "invite-users";
 
   /** Name; answered with whether all members have heard so, and whether it has the authority. */
   public static final String WITHDRAW = "withdraw";
@@ -59,8 +63,16 @@ public final class Clerk {
     }
   }
 
-  /** Where the office is. */
-  public record Place(String seed, int port) {}
+  /**
+   * Where the office is.
+   *
+   * @param loginPort 0 where it takes no logins
+   */
+  public record Place(String seed, int port, int loginPort) {
+    public Place(String seed, int port) {
+      this(seed, port, 0);
+    }
+  }
 
   private final Authority authority;
   private final Ledger ledger;
@@ -94,6 +106,10 @@ public final class Clerk {
     }
     Bearer bearer = caller.orElseThrow(() -> new IllegalArgumentException("that takes a key"));
     if (asked.equals(OfficeWords.RENEW + "/1")) {
+      if (Logins.isOf(bearer)) {
+        throw new IllegalArgumentException(
+            "the key of a login is not renewed: troupe login makes another");
+      }
       return List.of(chain(bearer, OfficeWords.publicKey(words.get(1))));
     }
     if (!bearer.hasAuthority()) {
@@ -107,6 +123,7 @@ public final class Clerk {
                   at,
                   Bearer.roles(words.get(1)),
                   Duration.ofSeconds(Long.parseLong(words.get(2)))));
+      case INVITE_USERS + "/0" -> List.of(inviteUsers(at));
       case CREATE + "/2" ->
           List.of(
               create(Bearer.fresh(words.get(1), Set.of()), OfficeWords.publicKey(words.get(2))));
@@ -140,6 +157,16 @@ public final class Clerk {
     invitations.put(token.secret(), token);
     LOG.info("event=invited roles=\"{}\" until={}", Bearer.kind(roles), token.until());
     return token.encode();
+  }
+
+  private String inviteUsers(Place at) {
+    if (at.loginPort() == 0) {
+      throw new IllegalArgumentException(
+          "the node at %s takes no logins: troupe.login.authentication turns them on, see docs/login.md"
+              .formatted(at.seed()));
+    }
+    return new LoginWord(at.seed(), at.loginPort(), Token.hash(authority.key().certificate()))
+        .encode();
   }
 
   private boolean isOver(Token token) {
@@ -178,6 +205,11 @@ public final class Clerk {
 
   /** Noted before anybody has it: else it could not be withdrawn. */
   private String issue(Bearer bearer, PublicKey key) throws IOException {
+    if (bearer.name().startsWith(Logins.PREFIX)) {
+      throw new IllegalArgumentException(
+          "names that begin with '%s' are for those who log in: take another"
+              .formatted(Logins.PREFIX));
+    }
     ledger.issued(bearer);
     LOG.info("event=key-issued to=\"{}\"", bearer);
     return chain(bearer, key);

@@ -98,6 +98,10 @@ public final class Ledger {
     add(bearers.stream().map(h -> WITHDRAWN + h.subject()).toList());
   }
 
+  Set<String> withdrawnIds() {
+    return bearers(lines(), WITHDRAWN).map(Bearer::id).collect(Collectors.toSet());
+  }
+
   /** Those of that name that are not withdrawn. */
   List<Bearer> called(String name) {
     return entries(lines()).stream()

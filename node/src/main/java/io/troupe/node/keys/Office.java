@@ -7,17 +7,21 @@ import io.troupe.actors.security.Trust;
 import io.troupe.sharding.ClusterNode;
 import io.troupe.sharding.security.OfficeWords;
 import java.io.IOException;
+import java.net.BindException;
 import java.net.ServerSocket;
 import java.net.Socket;
 import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLParameters;
+import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSocket;
 import org.agrona.CloseHelper;
 import org.slf4j.Logger;
@@ -25,7 +29,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Where a node with role dir issues keys: a port with TLS, one request a connection, for the {@link
- * Clerk}. Unlike all others it speaks with who has no key yet.
+ * Clerk} or the {@link Reception}. Unlike all others it speaks with who has no key yet.
  */
 public final class Office implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Office.class);
@@ -34,42 +38,91 @@ public final class Office implements AutoCloseable {
   private static final long CALL_SECONDS = 15;
   private static final long PAUSE_AFTER_FAILURE = TimeUnit.MILLISECONDS.toNanos(100);
 
+  /** Who answers at a port. */
+  private interface Desk {
+    /** The whole answer. */
+    List<String> answer(SSLSocket call, Trust trust, List<String> words)
+        throws InterruptedException;
+  }
+
   private final ServerSocket server;
-  private final Clerk.Place place;
+  private final String node;
   private final Security security;
-  private final Clerk clerk;
+  private final Supplier<Trust> trusts;
+  private final Desk desk;
   private final Semaphore room = new Semaphore(AT_ONCE);
 
-  private Office(ServerSocket server, String node, Security security, Clerk clerk) {
+  private Office(
+      ServerSocket server, String node, Security security, Supplier<Trust> trusts, Desk desk) {
     this.server = server;
-    this.place = new Clerk.Place(node, server.getLocalPort());
+    this.node = node;
     this.security = security;
-    this.clerk = clerk;
+    this.trusts = trusts;
+    this.desk = desk;
   }
 
   /**
    * Listens on a free port.
    *
    * @param node {@code host:port} of this one
+   * @param loginPort that of {@link #forLogins}, or 0
    */
-  public static Office open(String node, Security security, Clerk clerk) throws IOException {
-    Office office =
-        new Office(
-            new ServerSocket(0, AT_ONCE, ClusterNode.socket(node).getAddress()),
-            node,
-            security,
-            clerk);
-    Thread.ofPlatform().daemon().name("office").start(office::run);
-    return office;
+  public static Office open(String node, Security security, Clerk clerk, int loginPort)
+      throws IOException {
+    ServerSocket server = listen(node, 0);
+    Clerk.Place place = new Clerk.Place(node, server.getLocalPort(), loginPort);
+    Desk desk = (call, trust, words) -> answer(clerk, place, security, trust.bearer(), words);
+    return new Office(server, node, security, security::trust, desk).start();
+  }
+
+  /**
+   * Listens for logins, on a port of their own: there any certificate may be shown, and none leads
+   * to the clerk. Nor can a slow provider keep keys from being renewed or withdrawn.
+   */
+  public static Office forLogins(String node, int port, Security security, Reception reception)
+      throws IOException {
+    ServerSocket server;
+    try {
+      server = listen(node, port);
+    } catch (BindException e) {
+      throw new IOException(
+          "cannot take logins on port %d: %s; troupe.login.port names another"
+              .formatted(port, e.getMessage()),
+          e);
+    }
+    Supplier<Trust> anybody = () -> new Trust(shown -> List.of(shown.getFirst()), bearer -> false);
+    Desk desk =
+        (call, trust, words) ->
+            reception.answer(call.getInetAddress(), shown(call), words, security::refused);
+    return new Office(server, node, security, anybody, desk).start();
+  }
+
+  private static List<X509Certificate> shown(SSLSocket call) {
+    try {
+      return Stream.of(call.getSession().getPeerCertificates())
+          .map(X509Certificate.class::cast)
+          .toList();
+    } catch (SSLPeerUnverifiedException e) {
+      return List.of();
+    }
+  }
+
+  private static ServerSocket listen(String node, int port) throws IOException {
+    return new ServerSocket(port, AT_ONCE, ClusterNode.socket(node).getAddress());
+  }
+
+  private Office start() {
+    Thread.ofPlatform().daemon().name("office").start(this::run);
+    return this;
   }
 
   public int port() {
-    return place.port();
+    return server.getLocalPort();
   }
 
   /** {@code host:port}. */
   public String address() {
-    return place.seed().substring(0, place.seed().lastIndexOf(':') + 1) + port();
+    return node.substring(0, node.lastIndexOf(':') + 1) + port();
   }
 
   private void run() {
@@ -91,7 +144,7 @@ public final class Office implements AutoCloseable {
   private void serve(Socket socket) {
     CompletableFuture.delayedExecutor(CALL_SECONDS, TimeUnit.SECONDS)
         .execute(() -> CloseHelper.quietClose(socket));
-    Trust trust = security.trust();
+    Trust trust = trusts.get();
     try (socket;
         SSLSocket tls =
             (SSLSocket)
@@ -100,7 +153,7 @@ public final class Office implements AutoCloseable {
       parameters.setWantClientAuth(true);
       tls.setSSLParameters(parameters);
       List<String> words = OfficeWords.read(tls.getInputStream(), MOST_WORDS);
-      OfficeWords.write(answer(trust.bearer(), words), tls.getOutputStream());
+      OfficeWords.write(desk.answer(tls, trust, words), tls.getOutputStream());
     } catch (IOException e) {
       trust.refusal().ifPresent(security::refused);
       LOG.debug("event=office-call-over", e);
@@ -111,7 +164,12 @@ public final class Office implements AutoCloseable {
     }
   }
 
-  private List<String> answer(Optional<Bearer> caller, List<String> words)
+  private static List<String> answer(
+      Clerk clerk,
+      Clerk.Place place,
+      Security security,
+      Optional<Bearer> caller,
+      List<String> words)
       throws InterruptedException {
     try {
       return Stream.concat(Stream.of(OfficeWords.YES), clerk.answer(place, caller, words).stream())

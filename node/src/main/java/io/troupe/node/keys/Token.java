@@ -56,9 +56,13 @@ public record Token(
         until.truncatedTo(ChronoUnit.SECONDS));
   }
 
-  private static String hash(X509Certificate certificate) {
+  static String hash(X509Certificate certificate) {
+    return hash(Pem.encoded(certificate));
+  }
+
+  static String hash(byte[] bytes) {
     try {
-      return HEX.formatHex(MessageDigest.getInstance("SHA-256").digest(Pem.encoded(certificate)));
+      return HEX.formatHex(MessageDigest.getInstance("SHA-256").digest(bytes));
     } catch (NoSuchAlgorithmException e) {
       throw new IllegalStateException("this JDK has no SHA-256", e);
     }

@@ -1,7 +1,8 @@
 /**
  * A cluster's own certificate authority. Nodes with role dir have its secret, and each an {@link
  * io.troupe.node.keys.Office} that issues keys; all nodes keep the {@link
- * io.troupe.node.keys.Ledger} of those that were issued and withdrawn.
+ * io.troupe.node.keys.Ledger} of those that were issued and withdrawn. People who log in get theirs
+ * at its {@link io.troupe.node.keys.Reception}.
  */
 @NullMarked
 package io.troupe.node.keys;

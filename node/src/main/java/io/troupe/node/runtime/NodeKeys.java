@@ -1,15 +1,22 @@
 package io.troupe.node.runtime;
 
 import com.typesafe.config.Config;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Key;
 import io.troupe.actors.security.Mode;
 import io.troupe.actors.security.Security;
+import io.troupe.node.config.Part;
 import io.troupe.node.keys.Authority;
 import io.troupe.node.keys.Clerk;
 import io.troupe.node.keys.Ledger;
 import io.troupe.node.keys.LedgerGossip;
 import io.troupe.node.keys.Office;
+import io.troupe.node.keys.Reception;
+import io.troupe.node.keys.Registrar;
+import io.troupe.node.login.LoginSettings;
+import io.troupe.node.login.Plugins;
 import io.troupe.sharding.ClusterNode;
 import io.troupe.sharding.Registry;
 import io.troupe.sharding.security.LocalNodes;
@@ -43,20 +50,31 @@ final class NodeKeys implements AutoCloseable {
   private final Enrolment enrolment;
   private final Security security;
   private final Optional<Ledger> ledger;
+
+  /** Empty where this node takes no logins. */
+  private final Optional<Plugins> plugins;
+
   private final List<AutoCloseable> parts = new ArrayList<>();
   private volatile int officePort;
 
   private NodeKeys(
-      Path root, Config config, Enrolment enrolment, Security security, Optional<Ledger> ledger) {
+      Path root,
+      Config config,
+      Enrolment enrolment,
+      Security security,
+      Optional<Ledger> ledger,
+      Optional<Plugins> plugins) {
     this.root = root;
     this.config = config;
     this.enrolment = enrolment;
     this.security = security;
     this.ledger = ledger;
+    this.plugins = plugins;
   }
 
   /** Before the node has a port. */
   static NodeKeys of(NodeOptions options, DataDirectory data) throws IOException {
+    Optional<Plugins> plugins = plugins(options);
     Enrolment enrolment = new Enrolment(options, data.root(), data.node());
     Mode mode = enrolment.mode();
     Security security = mode == Mode.NONE ? Security.NONE : Security.of(mode, enrolment.key());
@@ -66,7 +84,19 @@ final class NodeKeys implements AutoCloseable {
       ledger = Optional.of(enrolment.ledger(security::withdraw));
       ledger.get().issued(self.get());
     }
-    return new NodeKeys(data.root(), options.config(), enrolment, security, ledger);
+    if (plugins.isPresent() && (ledger.isEmpty() || enrolment.authority().isEmpty())) {
+      throw new IllegalArgumentException(
+          "troupe.login.authentication is set, and this node issues no keys: logins take troupe.security = tls and the cluster's own authority");
+    }
+    return new NodeKeys(data.root(), options.config(), enrolment, security, ledger, plugins);
+  }
+
+  /** Nodes with other roles may have the same settings, and need nothing that these name. */
+  private static Optional<Plugins> plugins(NodeOptions options) throws IOException {
+    Part.LOGIN.check(options.config());
+    return options.roles().contains(Role.DIR) && LoginSettings.of(options.config()).isOn()
+        ? Optional.of(Plugins.open(options.config()))
+        : Optional.empty();
   }
 
   Security security() {
@@ -108,7 +138,8 @@ final class NodeKeys implements AutoCloseable {
             Office.open(
                 address,
                 security,
-                new Clerk(authority.get(), ledger.get(), gossip, lifetime, InstantSource.system()));
+                new Clerk(authority.get(), ledger.get(), gossip, lifetime, InstantSource.system()),
+                takeLogins(system, authority.get(), ledger.get(), gossip));
         parts.add(opened);
         officePort = opened.port();
         office = opened.address();
@@ -118,6 +149,36 @@ final class NodeKeys implements AutoCloseable {
     if (!office.isEmpty()) {
       LOG.info("address={} event=office-open", office);
     }
+  }
+
+  /** Returns on which port; 0 where it takes none. */
+  private int takeLogins(
+      ActorSystem<?> system, Authority authority, Ledger ledger, Clerk.Members members)
+      throws IOException {
+    if (plugins.isEmpty()) {
+      return 0;
+    }
+    LoginSettings settings = LoginSettings.of(config);
+    Registrar registrar =
+        new Registrar(
+            authority,
+            ledger,
+            members,
+            settings,
+            name -> Registry.get(system).view().volume(name).map(VolumeRecord::id));
+    Office office =
+        Office.forLogins(
+            ClusterNode.addressOf(system),
+            settings.port(),
+            security,
+            new Reception(
+                plugins.get(), registrar, InstantSource.system(), Reception.WRONG_PASSWORD_TAKES));
+    parts.add(office);
+    LOG.info(
+        "address={} by={} event=logins-open",
+        office.address(),
+        String.join(",", settings.authentication()));
+    return office.port();
   }
 
   private void warnIfOpen(String address) {

@@ -1,0 +1,143 @@
+package io.troupe.node.cli;
+
+import com.sun.security.auth.module.UnixSystem;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.access.Grant;
+import io.troupe.actors.security.Bearer;
+import io.troupe.actors.security.Key;
+import io.troupe.actors.security.KeyFile;
+import io.troupe.actors.security.Mode;
+import io.troupe.node.keys.LoginWord;
+import io.troupe.node.keys.Reception;
+import io.troupe.sharding.security.LocalNodes;
+import io.troupe.sharding.security.OfficeWords;
+import io.troupe.sharding.security.Offices;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.security.KeyPair;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+
+/** {@code troupe login}. */
+@Command(
+    name = "login",
+    description =
+        "Prove who you are, by password, token or certificate, and get a key for some hours that acts as your user in a closed cluster.",
+    mixinStandardHelpOptions = true)
+final class LoginCommand implements Callable<Integer> {
+  @ParentCommand private @Nullable TroupeCommand parent;
+  @ArgGroup private ProofOptions proof = new ProofOptions();
+
+  @Parameters(
+      paramLabel = "WORD",
+      description = "that troupe invite --users has printed, or @FILE with it")
+  private String word = "";
+
+  @Option(
+      names = "--out",
+      paramLabel = "FILE",
+      description =
+          "where the key is put, for --key (default: where this user's verbs and mounts find it)")
+  private @Nullable Path out;
+
+  @Override
+  public Integer call() throws IOException {
+    LoginWord at = LoginWord.decode(word);
+    Config config = TroupeCommand.of(parent).load(ConfigFactory.empty());
+    Path note = LocalNodes.file(config, at.node()).toAbsolutePath();
+    KeyFile file = new KeyFile(out == null ? beside(note) : out.toAbsolutePath());
+    requireFree(file);
+
+    KeyPair pair = Key.pair();
+    UnixSystem self = new UnixSystem();
+    List<String> words =
+        new ArrayList<>(
+            List.of(
+                Reception.LOGIN,
+                OfficeWords.of(pair.getPublic()),
+                Long.toString(self.getUid()),
+                Long.toString(self.getGid())));
+    words.addAll(proof.words());
+    Optional<Key> shown = proof.certificate(config);
+    List<String> said;
+    try {
+      said = Offices.ask(at.office(), at.trust(), shown, words.toArray(String[]::new));
+    } catch (IOException e) {
+      throw new CommandFailure("cannot log in: " + e.getMessage(), e);
+    }
+    Key key = OfficeWords.key(pair, said.getFirst());
+    file.write(key);
+
+    boolean isFound = out == null && pointTo(file, note);
+    System.out.printf(
+        "Logged in as %s until %s. The key is in %s: verbs and mounts take it with --node %s%s%n",
+        key.bearer().map(Bearer::name).orElseThrow(),
+        key.certificate().getNotAfter().toInstant(),
+        file.path(),
+        at.node(),
+        isFound ? "" : " --key " + file.path());
+    if (!said.get(1).equals("0")) {
+      System.out.printf(
+          "A key has no room for all of your groups: the %s with the highest numbers do not count%n",
+          said.get(1));
+    }
+    return 0;
+  }
+
+  private static Path beside(Path note) throws IOException {
+    Files.createDirectories(note.resolveSibling(".").normalize());
+    return note.resolveSibling(String.valueOf(note.getFileName()).replaceFirst("\\.conf$", ".pem"));
+  }
+
+  /** Before a password is asked for. */
+  private static void requireFree(KeyFile file) {
+    if (!Files.isWritable(file.path().resolveSibling("."))) {
+      throw new CommandFailure("cannot make " + file.path() + "; --out names another file");
+    }
+    if (Files.exists(file.path()) && !isOfLogin(file)) {
+      throw new CommandFailure(
+          file.path() + " exists, and is no key of a login; --out names another file");
+    }
+  }
+
+  /** Or empty, as mktemp leaves it. */
+  private static boolean isOfLogin(KeyFile file) {
+    try {
+      return (Files.isRegularFile(file.path()) && Files.size(file.path()) == 0)
+          || file.read().bearer().flatMap(Bearer::grant).filter(Grant::isLogin).isPresent();
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /** Not where this user runs that node: its verbs go on finding the key of the node. */
+  private static boolean pointTo(KeyFile file, Path note) throws IOException {
+    if (Files.exists(note)) {
+      Config noted = ConfigFactory.parseFile(note.toFile());
+      Path former =
+          noted.hasPath(KeyFile.KEY) ? Path.of(noted.getString(KeyFile.KEY)) : file.path();
+      if (!former.equals(file.path()) && Files.exists(former)) {
+        return false;
+      }
+    }
+    Path draft = Files.createTempFile(note.resolveSibling("."), ".login-", ".new");
+    try {
+      Files.writeString(draft, LocalNodes.text(Mode.TLS, file, ""));
+      Files.move(draft, note, StandardCopyOption.ATOMIC_MOVE);
+    } finally {
+      Files.deleteIfExists(draft);
+    }
+    return true;
+  }
+}

@@ -1,0 +1,144 @@
+package io.troupe.node.cli;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigValueFactory;
+import io.troupe.actors.security.Key;
+import io.troupe.actors.security.KeyFile;
+import io.troupe.node.keys.Reception;
+import java.io.ByteArrayOutputStream;
+import java.io.Console;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** By what {@code troupe login} proves who calls. No secret stands in the command line. */
+final class ProofOptions {
+  /** So that it fits into a word to the office, whatever its characters. */
+  private static final int MOST_BYTES = 20_000;
+
+  @Option(
+      names = "--user",
+      paramLabel = "NAME",
+      description =
+          "by the password of that user, from the terminal or the first line of standard input (default: your name on this machine)")
+  private String user = System.getProperty("user.name");
+
+  @Option(
+      names = "--token",
+      paramLabel = "FILE",
+      description = "by the token of an OpenID provider in that file; - is standard input")
+  private @Nullable String token;
+
+  @Option(
+      names = "--certificate",
+      paramLabel = "FILE",
+      description =
+          "by your certificate and its private key, as PEM, or as PKCS#12 with troupe.tls.password-file")
+  private @Nullable Path certificate;
+
+  /** The kind of proof, and what goes with it. */
+  List<String> words() throws IOException {
+    if (certificate != null) {
+      return List.of(Reception.CERTIFICATE);
+    }
+    return token == null
+        ? List.of(Reception.PASSWORD, user, password())
+        : List.of(Reception.TOKEN, token(token));
+  }
+
+  @SuppressWarnings("SystemConsoleNull") // JDK 25 has none without a terminal, as before 22
+  private String password() throws IOException {
+    Console console = System.console();
+    String password;
+    if (console != null && console.isTerminal()) {
+      char[] typed = console.readPassword("Password of %s: ", user);
+      password = typed == null ? "" : new String(typed);
+    } else if (isTyped()) {
+      throw new CommandFailure(
+          "the password would show as it is typed: do not redirect the output, or pipe the password in");
+    } else {
+      password = firstLine(System.in);
+    }
+    if (password.isEmpty()) {
+      throw new CommandFailure("the password is empty");
+    }
+    return password;
+  }
+
+  /** Java has a console only where the output is a terminal, too. */
+  private static boolean isTyped() {
+    try {
+      return Files.readSymbolicLink(Path.of("/proc/self/fd/0"))
+          .toString()
+          .matches("/dev/(pts/|tty).*");
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  private static String firstLine(InputStream in) throws IOException {
+    ByteArrayOutputStream line = new ByteArrayOutputStream();
+    for (int b = in.read(); b >= 0 && b != '\n' && line.size() <= MOST_BYTES; b = in.read()) {
+      line.write(b);
+    }
+    return text(line.toByteArray(), "password").replaceFirst("\r$", "");
+  }
+
+  private static String token(String from) throws IOException {
+    if (from.equals("-")) {
+      return text(System.in.readNBytes(MOST_BYTES + 1), "token").strip();
+    }
+    try (InputStream in = Files.newInputStream(Path.of(from))) {
+      return text(in.readNBytes(MOST_BYTES + 1), "token").strip();
+    } catch (IOException e) {
+      // Neither with the name nor with the cause: it may be the token itself.
+      throw new CommandFailure("cannot read the file that --token names; - reads standard input");
+    }
+  }
+
+  private static String text(byte[] bytes, String what) {
+    if (bytes.length > MOST_BYTES) {
+      throw new CommandFailure("a " + what + " has up to " + MOST_BYTES + " bytes");
+    }
+    return new String(bytes, StandardCharsets.UTF_8);
+  }
+
+  /** What is shown in the handshake. */
+  Optional<Key> certificate(Config config) throws IOException {
+    if (certificate == null) {
+      return Optional.empty();
+    }
+    KeyFile file =
+        KeyFile.of(
+                config.withValue(
+                    KeyFile.KEY,
+                    ConfigValueFactory.fromAnyRef(certificate.toAbsolutePath().toString())))
+            .orElseThrow();
+    // The word says whom to believe, so the file need not have an authority: any certificate does
+    // for one.
+    Key key =
+        (isPem(file.path())
+                ? new KeyFile(file.path(), Optional.of(file.path()), Optional.empty())
+                : file)
+            .read();
+    Optional<String> invalid = Key.whyInvalid(key.certificate(), Instant.now());
+    if (invalid.isPresent()) {
+      throw new CommandFailure("the certificate " + file.path() + " " + invalid.get());
+    }
+    return Optional.of(key);
+  }
+
+  private static boolean isPem(Path file) throws IOException {
+    try (InputStream in = Files.newInputStream(file)) {
+      return new String(in.readNBytes(MOST_BYTES), StandardCharsets.ISO_8859_1)
+          .contains("-----BEGIN ");
+    }
+  }
+}

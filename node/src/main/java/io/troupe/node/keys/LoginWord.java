@@ -1,0 +1,72 @@
+package io.troupe.node.keys;
+
+import io.troupe.actors.security.Trust;
+import io.troupe.sharding.ClusterNode;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Base64;
+import java.util.HexFormat;
+
+/**
+ * Where people log in, and whom they believe there; it holds no secret. {@code troupe-login1.}, and
+ * in base64url
+ *
+ * <pre>
+ *   0 authority | 32 port for logins u16 | 34 node as by writeUTF
+ * </pre>
+ *
+ * @param node {@code host:port} of the one with that office
+ * @param authority its certificate's SHA-256, by which the office is known before a proof is shown
+ */
+public record LoginWord(String node, int port, String authority) {
+  private static final String PREFIX = "troupe-login1.";
+  private static final int HASH_BYTES = 32;
+
+  /** {@code host:port}. */
+  public String office() {
+    return node.substring(0, node.lastIndexOf(':') + 1) + port;
+  }
+
+  /** For one connection to it. */
+  public Trust trust() {
+    return new Trust(
+        shown -> shown.stream().filter(c -> Token.hash(c).equals(authority)).toList(),
+        bearer -> false);
+  }
+
+  public String encode() {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (DataOutputStream out = new DataOutputStream(bytes)) {
+      out.write(HexFormat.of().parseHex(authority));
+      out.writeShort(port);
+      out.writeUTF(node);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return PREFIX + Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toByteArray());
+  }
+
+  /** Throws {@link IllegalArgumentException} for what is none. Mail may have broken its line. */
+  public static LoginWord decode(String text) {
+    String joined = text.replaceAll("\\s", "");
+    try {
+      if (!joined.startsWith(PREFIX)) {
+        throw new IOException("another beginning");
+      }
+      DataInputStream in =
+          new DataInputStream(
+              new ByteArrayInputStream(
+                  Base64.getUrlDecoder().decode(joined.substring(PREFIX.length()))));
+      String authority = HexFormat.of().formatHex(in.readNBytes(HASH_BYTES));
+      int port = in.readUnsignedShort();
+      return new LoginWord(ClusterNode.hostPort(in.readUTF()), port, authority);
+    } catch (IOException | IllegalArgumentException e) {
+      throw new IllegalArgumentException(
+          "that is no whole word for logins: it takes all of what troupe invite --users has printed");
+    }
+  }
+}

@@ -1,0 +1,104 @@
+package io.troupe.node.keys;
+
+import io.troupe.actors.access.Grant;
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.security.Bearer;
+import io.troupe.node.login.LoginSettings;
+import io.troupe.node.login.UserIds;
+import java.io.IOException;
+import java.security.PublicKey;
+import java.security.cert.X509Certificate;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+
+/** Issues the keys of those who have proven who they are. Thread-safe. */
+public final class Registrar {
+  /** A certificate has to fit into a handshake. */
+  private static final int LONGEST_LABEL = 200;
+
+  private final Authority authority;
+  private final Ledger ledger;
+  private final Clerk.Members members;
+  private final LoginSettings settings;
+  private final Function<String, Optional<VolumeId>> volumes;
+
+  /**
+   * Of one office.
+   *
+   * @param volumes by their names
+   */
+  public Registrar(
+      Authority authority,
+      Ledger ledger,
+      Clerk.Members members,
+      LoginSettings settings,
+      Function<String, Optional<VolumeId>> volumes) {
+    this.authority = authority;
+    this.ledger = ledger;
+    this.members = members;
+    this.settings = settings;
+    this.volumes = volumes;
+  }
+
+  /** The chain for a machine on which the user has those numbers. */
+  List<X509Certificate> certify(
+      String user, UserIds account, int localUid, int localGid, PublicKey key, Instant now)
+      throws Refusal {
+    if (members.protocol() < Protocol.GRANTS) {
+      // Such a node would take the key for one of somebody's own, and trust it in all.
+      throw new Refusal(
+          "the cluster has not begun yet, or some of its nodes run an earlier version of Troupe");
+    }
+    Optional<String> barred = Logins.whyBarred(account, settings.lowestUid());
+    if (barred.isPresent()) {
+      throw new Refusal(user + " " + barred.get());
+    }
+    Optional<Grant.Place> place = place();
+    Grant grant =
+        new Grant(true, place, Optional.of(Logins.users(account, localUid, localGid)), true);
+    String name = Logins.name(user);
+    String id = note(name, new Grant(true, place, Optional.of(Logins.noted(account)), true));
+    return authority.certify(
+        new Bearer(name, Set.of(), id, Optional.of(grant)), key, now, settings.lifetime());
+  }
+
+  private Optional<Grant.Place> place() throws Refusal {
+    if (settings.volume().isEmpty()) {
+      return Optional.empty();
+    }
+    String name = settings.volume().get();
+    VolumeId id =
+        volumes
+            .apply(name)
+            .orElseThrow(
+                () -> new Refusal("logins are for the volume " + name + ", which does not exist"));
+    return Optional.of(
+        new Grant.Place(
+            id, FileId.ROOT_INODE, name.substring(0, Math.min(name.length(), LONGEST_LABEL))));
+  }
+
+  /** Before anybody has the key: else it could not be withdrawn. Returns its id. */
+  private synchronized String note(String name, Grant grant) throws Refusal {
+    List<Bearer> known = ledger.called(name);
+    if (!known.stream().allMatch(Logins::isOf)) {
+      throw new Refusal(
+          "a machine has a key called %1$s: troupe key withdraw %1$s frees the name"
+              .formatted(name));
+    }
+    String id = Logins.id(name, ledger.withdrawnIds());
+    if (known.stream().noneMatch(bearer -> bearer.id().equals(id))) {
+      try {
+        ledger.issued(new Bearer(name, Set.of(), id, Optional.of(grant)));
+      } catch (IOException e) {
+        throw new Refusal(
+            "the node cannot note the key; its log says why", "the ledger cannot be stored: " + e);
+      }
+    }
+    return id;
+  }
+}
