@@ -1,0 +1,108 @@
+package io.troupe.node.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.troupe.actors.errors.FsException;
+import io.troupe.gateway.client.TroupeClient;
+import io.troupe.gateway.client.TroupeFile;
+import io.troupe.gateway.client.TroupeVolume;
+import io.troupe.node.login.TestProvider;
+import io.troupe.testkit.Eventually;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Random;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A login from the operator's word to the end of its key, with real processes. */
+@Timeout(600)
+@EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+final class LoginTest {
+  private static final Duration LIMIT = Duration.ofMinutes(2);
+
+  /** Every Linux has this user, with a uid and a group other than root's. */
+  private static final String USER = "daemon";
+
+  @TempDir Path dir;
+
+  private static <T> T get(CompletionStage<T> stage) {
+    return stage.toCompletableFuture().join();
+  }
+
+  private static boolean writesAndReads(TroupeVolume volume, String path) {
+    byte[] bytes = new byte[1 << 20];
+    new Random(path.hashCode()).nextBytes(bytes);
+    ByteBuffer read = ByteBuffer.allocate(bytes.length);
+    try (TroupeFile file = get(volume.create(path))) {
+      get(file.write(ByteBuffer.wrap(bytes), 0));
+      get(file.flush());
+      get(file.read(read, 0));
+    }
+    assertThat(read.array()).isEqualTo(bytes);
+    return true;
+  }
+
+  /** Returns where the key is. */
+  private static Path logIn(ClosedCluster cluster, String words) throws IOException {
+    try (TroupeProcess login = cluster.stranger("Logged in as user." + USER, words)) {
+      return Path.of(login.readyLine().replaceFirst(".* is in (\\S+): .*", "$1"));
+    }
+  }
+
+  @Test
+  void whoLogsInWorksAsTheirUserUntilTheKeyExpiresOrIsWithdrawn() throws Exception {
+    try (TestProvider provider = new TestProvider();
+        ClosedCluster cluster = new ClosedCluster(dir)) {
+      Path settings =
+          Files.writeString(
+              dir.resolve("login.conf"),
+              "troupe.login { %s port = 0, lowest-uid = 1, lifetime = 30s }"
+                  .formatted(provider.settings()));
+      TroupeProcess head =
+          cluster.startHead("is running", "-Dtroupe.security=tls --config " + settings);
+      cluster.node("osd", "--port 0 --join " + cluster.invite("osd"));
+      cluster.verb("volume home", "mkvol home --mode 1777");
+      String token = provider.token(USER);
+      String login =
+          "login %s --token %s"
+              .formatted(
+                  cluster.verb("troupe-login1.", "invite --users"),
+                  Files.writeString(dir.resolve("token"), token));
+
+      try (TroupeClient operator = cluster.connect(cluster.createClient("operator"));
+          TroupeClient person = cluster.connect(logIn(cluster, login))) {
+        TroupeVolume home = get(person.openVolume("home"));
+        writesAndReads(home, "/first");
+        assertThat(get(get(operator.openVolume("home")).stat("/first")).uid())
+            .hasToString(Shell.run(dir, "id -u " + USER).strip());
+        cluster.stranger("home", "lsvol --node " + cluster.head()).close();
+
+        Eventually.holds(
+            "its connection ends",
+            LIMIT,
+            () -> head.output().contains("the key of client user.daemon has expired"));
+        assertThatThrownBy(() -> get(home.create("/late"))).hasCauseInstanceOf(FsException.class);
+        logIn(cluster, login);
+        Eventually.holds(
+            "it goes on with the next key", LIMIT, () -> writesAndReads(home, "/second"));
+
+        cluster.verb("is withdrawn", "key withdraw user." + USER);
+        Eventually.holds(
+            "it is put out",
+            LIMIT,
+            () -> head.output().contains("the key of client user.daemon was withdrawn"));
+        assertThatThrownBy(() -> get(home.create("/out"))).hasCauseInstanceOf(FsException.class);
+        logIn(cluster, login);
+        Eventually.holds("it goes on with another id", LIMIT, () -> writesAndReads(home, "/third"));
+      }
+      assertThat(head.output()).doesNotContain("\tat ", token);
+    }
+  }
+}

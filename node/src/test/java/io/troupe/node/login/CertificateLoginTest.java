@@ -1,0 +1,113 @@
+package io.troupe.node.login;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.security.Bearer;
+import io.troupe.actors.security.Key;
+import io.troupe.node.keys.Clerk;
+import io.troupe.node.keys.Reception;
+import io.troupe.node.keys.TestKeys;
+import io.troupe.sharding.security.OfficeWords;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(120)
+final class CertificateLoginTest {
+  private static final String FOREIGN = "by an authority that this cluster believes";
+
+  private final OtherAuthority authority = new OtherAuthority();
+  @TempDir Path dir;
+
+  private TestOffice open() throws IOException {
+    return TestOffice.forAnybody(
+        "authentication = certificate, certificate.authorities = \"%s\""
+            .formatted(authority.writeTo(dir.resolve("ca.pem"))));
+  }
+
+  @Test
+  void theCommonNameIsTheUser() throws Exception {
+    Key bob =
+        authority.issue(
+            "CN=bob", OtherAuthority.rsa(), KeyPurposeId.id_kp_clientAuth, Duration.ofDays(1));
+    try (TestOffice office = open()) {
+      assertThat(TestOffice.name(office.byCertificate(authority.person("CN=alice,O=CN\\=bob"))))
+          .isEqualTo("user.alice");
+      assertThat(TestOffice.name(office.byCertificate(bob))).isEqualTo("user.bob");
+    }
+  }
+
+  @Test
+  void refusesThoseThatDoNotCount() throws Exception {
+    Key expired =
+        authority.issue(
+            "CN=alice", Key.pair(), KeyPurposeId.id_kp_clientAuth, Duration.ofHours(-1));
+    Key stolen = new Key(Key.pair().getPrivate(), authority.person("CN=alice").chain());
+    try (TestOffice office = open()) {
+      assertThatThrownBy(() -> office.byCertificate(new OtherAuthority().person("CN=alice")))
+          .hasMessageContaining(FOREIGN);
+      assertThatThrownBy(() -> office.byCertificate(new TestKeys().client("alice")))
+          .hasMessageContaining(FOREIGN);
+      assertThatThrownBy(() -> office.byCertificate(authority.server()))
+          .hasMessageContaining(FOREIGN);
+      assertThatThrownBy(() -> office.byCertificate(authority.person("O=Example")))
+          .hasMessageContaining("one common name, and has 0");
+      assertThatThrownBy(() -> office.byCertificate(authority.person("CN=alice+CN=bob")))
+          .hasMessageContaining("one common name, and has 2");
+      assertThatThrownBy(() -> office.byCertificate(expired)).isInstanceOf(IOException.class);
+      assertThatThrownBy(() -> office.byCertificate(stolen)).isInstanceOf(IOException.class);
+      assertThatThrownBy(() -> office.logIn(500, Optional.empty(), Reception.CERTIFICATE))
+          .hasMessageContaining("takes logins alone");
+      assertThat(office.ledger.lines()).isEmpty();
+    }
+  }
+
+  @Test
+  void aListOfRevokedOnesCountsAtOnce() throws Exception {
+    Key lost = authority.person("CN=alice");
+    try (TestOffice office = open()) {
+      office.byCertificate(lost);
+
+      Files.writeString(dir.resolve("ca.pem"), authority.revoke(lost), StandardOpenOption.APPEND);
+
+      assertThatThrownBy(() -> office.byCertificate(lost))
+          .hasMessage("the certificate was revoked");
+      assertThat(TestOffice.name(office.byCertificate(authority.person("CN=alice"))))
+          .isEqualTo("user.alice");
+    }
+  }
+
+  @Test
+  void oneThatReadsAsANodesIsNone() throws Exception {
+    Key posing = authority.person(Bearer.fresh("head", Set.of(Role.DIR)).subject());
+    String fresh = OfficeWords.of(Key.pair().getPublic());
+    assertThat(posing.bearer().orElseThrow().hasAuthority()).isTrue();
+
+    try (TestOffice office = open()) {
+      for (String[] words :
+          List.of(
+              new String[] {Clerk.LIST},
+              new String[] {OfficeWords.RENEW, fresh},
+              new String[] {Clerk.CREATE, "x", fresh},
+              new String[] {Clerk.INVITE, "dir", "60"})) {
+        assertThatThrownBy(() -> office.askReception(Optional.of(posing), words))
+            .hasMessageContaining("takes logins alone");
+        assertThatThrownBy(() -> office.askClerk(posing, words))
+            .hasMessageContaining("no answer of the office");
+      }
+      assertThat(office.byCertificate(posing).toString())
+          .startsWith("CN=user.head,OU=client,OU=rw users:");
+    }
+  }
+}

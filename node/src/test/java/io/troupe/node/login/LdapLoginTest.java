@@ -1,0 +1,142 @@
+package io.troupe.node.login;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(120)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+final class LdapLoginTest {
+  private static final String WRONG = "the name or the password is wrong";
+  private static final String CANNOT = "cannot check logins now";
+
+  private final OtherAuthority authority = new OtherAuthority();
+  private Optional<Slapd> slapd = Optional.empty();
+  private String settings = "";
+  private String believing = "";
+
+  @BeforeAll
+  void start(@TempDir Path dir) throws Exception {
+    slapd = Optional.of(new Slapd(dir, authority));
+    settings =
+        """
+        authentication = ldap, mapping = ldap
+        ldap { url = "ldap://127.0.0.1:%d", base = "dc=example,dc=org" }
+        ldap { search-as = "cn=troupe,dc=example,dc=org", password-file = "%s" }
+        """
+            .formatted(
+                slapd.get().plainPort, Files.writeString(dir.resolve("password"), "of the node\n"));
+    believing = "server-authorities = \"%s\"\n".formatted(authority.writeTo(dir.resolve("ca.pem")));
+  }
+
+  @AfterAll
+  void end() {
+    slapd.ifPresent(Slapd::close);
+  }
+
+  @Test
+  void aPasswordGivesTheUsersNumbersWithoutTheGroupOfRoot() throws IOException {
+    try (TestOffice office = new TestOffice(settings)) {
+      assertThat(TestOffice.grant(office.byPassword("alice", "secret of alice")))
+          .isEqualTo("rw users:500:2001/0:2001 groups:500:3000/500:50/0:3000 login");
+    }
+  }
+
+  @Test
+  void aWrongPasswordAndAnUnknownUserReadTheSame() throws IOException {
+    try (TestOffice office = new TestOffice(settings)) {
+      assertThatThrownBy(() -> office.byPassword("alice", "secret of bob")).hasMessage(WRONG);
+      assertThatThrownBy(() -> office.byPassword("carol", "secret of carol")).hasMessage(WRONG);
+      assertThatThrownBy(() -> office.byPassword("alice", "")).hasMessage(WRONG);
+    }
+  }
+
+  @Test
+  void thePluginItselfTakesNoEmptyPasswordThoughTheServerWould() throws IOException {
+    Authentication.Check check = Plugins.open(TestOffice.config(settings)).checks().getFirst();
+
+    assertThat(check.of(new Proof.Password("alice", ""), Instant.now()))
+        .isInstanceOf(Verdict.Refused.class);
+  }
+
+  @Test
+  void aNameIsNoFilterAndHasOneSpelling() throws IOException {
+    try (TestOffice office = new TestOffice(settings)) {
+      for (String name :
+          List.of(
+              "*",
+              "ali*",
+              "alice)(uid=*",
+              "alice\\",
+              "\\61lice",
+              "Alice",
+              "alice ",
+              "alice\0",
+              "{0}")) {
+        assertThatThrownBy(() -> office.byPassword(name, "secret of alice")).hasMessage(WRONG);
+      }
+      assertThat(TestOffice.grant(office.byPassword("a*(b)\\", "secret of a*(b)\\")))
+          .contains("users:500:2003");
+    }
+  }
+
+  @Test
+  void refusesWhoHasNoAccountTwoOfThemOrThatOfRoot() throws IOException {
+    try (TestOffice office = new TestOffice(settings)) {
+      assertThatThrownBy(() -> office.byPassword("guest", "secret of guest"))
+          .hasMessage("guest has no account in this cluster");
+      assertThatThrownBy(() -> office.byPassword("twin", "secret of twin"))
+          .hasMessageContaining(CANNOT);
+      assertThatThrownBy(() -> office.byPassword("admin", "secret of admin"))
+          .hasMessage("admin has the uid 0, and logins begin at 1000");
+    }
+  }
+
+  @Test
+  void searchesAnonymouslyWhereItHasNoEntry() throws IOException {
+    try (TestOffice office =
+        new TestOffice(
+            settings + "ldap { search-as = \"\", base = \"ou=open,dc=example,dc=org\" }")) {
+      assertThat(TestOffice.name(office.byPassword("bob", "secret of bob"))).isEqualTo("user.bob");
+    }
+  }
+
+  @Test
+  void speaksTlsToTheServerThatItBelievesAlone() throws IOException {
+    String url = "ldap.url = \"ldaps://%s:" + slapd.orElseThrow().tlsPort + "\"";
+    try (TestOffice right = new TestOffice(settings + believing + url.replace("%s", "127.0.0.1"));
+        TestOffice otherName =
+            new TestOffice(settings + believing + url.replace("%s", "localhost"));
+        TestOffice otherAuthority = new TestOffice(settings + url.replace("%s", "127.0.0.1"))) {
+      assertThat(TestOffice.name(right.byPassword("bob", "secret of bob"))).isEqualTo("user.bob");
+      assertThatThrownBy(() -> otherName.byPassword("bob", "secret of bob"))
+          .hasMessageContaining(CANNOT);
+      assertThatThrownBy(() -> otherAuthority.byPassword("bob", "secret of bob"))
+          .hasMessageContaining(CANNOT);
+    }
+  }
+
+  @Test
+  void givesUpOnAServerThatSaysNothing() throws IOException {
+    try (ServerSocket mute = Slapd.free();
+        TestOffice office =
+            new TestOffice(
+                settings + "ldap.url = \"ldap://127.0.0.1:%d\"".formatted(mute.getLocalPort()))) {
+      assertThatThrownBy(() -> office.byPassword("alice", "secret of alice"))
+          .hasMessageContaining(CANNOT);
+    }
+  }
+}

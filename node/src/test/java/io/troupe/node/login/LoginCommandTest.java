@@ -1,0 +1,208 @@
+package io.troupe.node.login;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.security.Key;
+import io.troupe.actors.security.KeyFile;
+import io.troupe.actors.security.Mode;
+import io.troupe.actors.security.Pem;
+import io.troupe.node.cli.TroupeCommand;
+import io.troupe.node.config.Configuration;
+import io.troupe.node.keys.LoginWord;
+import io.troupe.node.keys.Reception;
+import io.troupe.node.keys.TestKeys;
+import io.troupe.sharding.security.LocalNodes;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.parallel.Isolated;
+import org.slf4j.LoggerFactory;
+
+/** {@code troupe login} as people type it. It has the process's streams and log for itself. */
+@Isolated
+@Timeout(120)
+final class LoginCommandTest {
+  private static final String SECRET = "pässword with blanks ";
+
+  private final List<Proof> shown = new CopyOnWriteArrayList<>();
+  private final TestOffice office =
+      new TestOffice(
+          new Plugins(
+              List.of((proof, now) -> check(proof)),
+              user -> Optional.of(new UserIds(2001, 3001, List.of()))),
+          "",
+          new TestKeys(),
+          Duration.ZERO);
+  @TempDir Path dir;
+
+  LoginCommandTest() throws IOException {}
+
+  @AfterEach
+  void end() {
+    office.close();
+  }
+
+  private Verdict check(Proof proof) {
+    shown.add(proof);
+    return switch (proof) {
+      case Proof.Password p when !p.password().equals(SECRET) -> new Verdict.Refused("not\nthat");
+      case Proof.Token t when t.text().equals("breaks") ->
+          throw new IllegalStateException(t.text());
+      default -> new Verdict.Proven("alice");
+    };
+  }
+
+  /** The exit code, and all that it has said. */
+  private String run(String input, String words) {
+    InputStream in = System.in;
+    PrintStream out = System.out;
+    PrintStream err = System.err;
+    ByteArrayOutputStream said = new ByteArrayOutputStream();
+    try (PrintStream both = new PrintStream(said, true, StandardCharsets.UTF_8)) {
+      System.setIn(new ByteArrayInputStream(input.getBytes(StandardCharsets.UTF_8)));
+      System.setOut(both);
+      System.setErr(both);
+      int code =
+          TroupeCommand.run(
+              (words + " -Dtroupe.tls.local-nodes=" + dir.resolve("nodes")).split(" +", -1));
+      return code + " " + said.toString(StandardCharsets.UTF_8).strip();
+    } finally {
+      System.setIn(in);
+      System.setOut(out);
+      System.setErr(err);
+    }
+  }
+
+  private String logIn(String input, String words) {
+    return run(input, "login " + office.word().encode() + " " + words);
+  }
+
+  private Config config() {
+    return Configuration.load(
+        Optional.empty(),
+        Map.of("troupe.tls.local-nodes", dir.resolve("nodes").toString()),
+        ConfigFactory.empty());
+  }
+
+  private Config found() {
+    return LocalNodes.complete(config(), List.of(TestOffice.NODE));
+  }
+
+  @Test
+  void laterVerbsFindTheKeyWhichTheNextLoginReplaces() throws IOException {
+    assertThat(logIn(SECRET + "\r\nmore", "--user alice"))
+        .startsWith("0 ")
+        .contains("Logged in as user.alice until")
+        .endsWith("--node " + TestOffice.NODE);
+    Key first = LocalNodes.security(found()).key().orElseThrow();
+
+    assertThat(logIn(" some.token\n", "--token -")).startsWith("0 ");
+
+    assertThat(shown)
+        .containsExactly(new Proof.Password("alice", SECRET), new Proof.Token("some.token"));
+    assertThat(LocalNodes.security(found()).key().orElseThrow().certificate())
+        .isNotEqualTo(first.certificate());
+    assertThat(Files.getPosixFilePermissions(KeyFile.of(found()).orElseThrow().path()))
+        .isEqualTo(PosixFilePermissions.fromString("rw-------"));
+  }
+
+  @Test
+  void takesACertificateWithoutItsAuthority() throws Exception {
+    Key alice = new OtherAuthority().person("CN=alice");
+    Path file = Files.writeString(dir.resolve("alice.pem"), Pem.of(alice));
+
+    assertThat(logIn("", "--certificate %s --out %s".formatted(file, dir.resolve("key.pem"))))
+        .startsWith("0 ")
+        .endsWith("--key " + dir.resolve("key.pem"));
+    assertThat(logIn("", "--certificate %1$s --out %1$s".formatted(file)))
+        .contains("is no key of a login");
+
+    assertThat(shown).containsExactly(new Proof.Certificate(alice.chain()));
+    assertThat(KeyFile.of(found())).isEmpty();
+  }
+
+  @Test
+  void whoRunsTheNodeGoesOnFindingItsKey() throws IOException {
+    KeyFile ofNode = new KeyFile(Files.createFile(dir.resolve("key.pem")));
+    Files.createDirectory(dir.resolve("nodes"));
+    Files.writeString(
+        LocalNodes.file(config(), TestOffice.NODE), LocalNodes.text(Mode.TLS, ofNode, ""));
+
+    assertThat(logIn("t", "--token -")).startsWith("0 ").contains(" --key ");
+
+    assertThat(KeyFile.of(found())).contains(ofNode);
+  }
+
+  @Test
+  void tellsNoProofToAnotherCluster() {
+    LoginWord other = new LoginWord(TestOffice.NODE, office.word().port(), "0".repeat(64));
+
+    assertThat(run("t", "login --token - " + other.encode()))
+        .startsWith("1 ")
+        .endsWith("is of another cluster");
+    assertThat(shown).isEmpty();
+  }
+
+  @Test
+  void eachFailureIsALineOnBothSidesWithoutASecret() {
+    Logger logger = (Logger) LoggerFactory.getLogger(Reception.class);
+    ListAppender<ILoggingEvent> log = new ListAppender<>();
+    log.start();
+    logger.addAppender(log);
+    logger.setAdditive(false);
+    try {
+      assertThat(logIn("guess\n", "--user mistyped"))
+          .isEqualTo("1 troupe: cannot log in: the name or the password is wrong");
+      assertThat(logIn("breaks", "--token -"))
+          .startsWith("1 troupe: cannot log in: the cluster cannot")
+          .hasLineCount(1);
+    } finally {
+      logger.setAdditive(true);
+      logger.detachAppender(log);
+    }
+
+    assertThat(log.list)
+        .hasSize(2)
+        .allSatisfy(
+            line ->
+                assertThat(line.getFormattedMessage())
+                    .contains("event=login-refused")
+                    .doesNotContain("guess", "mistyped", "breaks", "\n"))
+        .allMatch(line -> line.getThrowableProxy() == null);
+  }
+
+  @Test
+  void saysWhatIsWrongBeforeItCalls() {
+    assertThat(logIn("\n", "--user alice")).isEqualTo("1 troupe: the password is empty");
+    assertThat(logIn("x".repeat(30_000), "--token -"))
+        .isEqualTo("1 troupe: a token has up to 20000 bytes");
+    assertThat(logIn("", "--token the.token.itself")).startsWith("1 ").doesNotContain("itself");
+    assertThat(logIn("", "--token - --user alice")).startsWith("2 ").hasLineCount(1);
+    assertThat(logIn("", "--certificate " + dir.resolve("none"))).endsWith("none does not exist");
+    assertThat(run("", "login " + office.word().encode().substring(0, 60)))
+        .contains("no whole word");
+    assertThat(run("", "invite")).startsWith("2 troupe: it takes either --roles or --users");
+    assertThat(run("", "invite --users --minutes 5")).startsWith("2 ");
+    assertThat(shown).isEmpty();
+  }
+}

@@ -1,0 +1,92 @@
+package io.troupe.node.login;
+
+import io.troupe.actors.security.Key;
+import io.troupe.actors.security.Pem;
+import io.troupe.node.keys.Authority;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.KeyPair;
+import java.security.KeyPairGenerator;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Base64;
+import java.util.Date;
+import java.util.List;
+import javax.security.auth.x500.X500Principal;
+import org.bouncycastle.asn1.x509.CRLReason;
+import org.bouncycastle.asn1.x509.ExtendedKeyUsage;
+import org.bouncycastle.asn1.x509.Extension;
+import org.bouncycastle.asn1.x509.GeneralName;
+import org.bouncycastle.asn1.x509.GeneralNames;
+import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.cert.X509v3CertificateBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509CertificateConverter;
+import org.bouncycastle.cert.jcajce.JcaX509v2CRLBuilder;
+import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
+import org.bouncycastle.operator.ContentSigner;
+import org.bouncycastle.operator.OperatorCreationException;
+import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
+
+/** That of some organisation, for its people and servers. */
+final class OtherAuthority {
+  private final Key key = Authority.found(Instant.now()).key();
+  private long serial;
+
+  Path writeTo(Path file) throws IOException {
+    return Files.writeString(file, Pem.of(key.chain()));
+  }
+
+  Key person(String subject) throws Exception {
+    return issue(subject, Key.pair(), KeyPurposeId.id_kp_clientAuth, Duration.ofDays(1));
+  }
+
+  /** Of one at 127.0.0.1. With RSA: slapd's GnuTLS does not read the JDK's keys of P-256. */
+  Key server() throws Exception {
+    return issue("CN=server", rsa(), KeyPurposeId.id_kp_serverAuth, Duration.ofDays(1));
+  }
+
+  static KeyPair rsa() throws GeneralSecurityException {
+    KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+    generator.initialize(2048);
+    return generator.generateKeyPair();
+  }
+
+  Key issue(String subject, KeyPair pair, KeyPurposeId use, Duration left)
+      throws IOException, GeneralSecurityException, OperatorCreationException {
+    X509v3CertificateBuilder draft =
+        new JcaX509v3CertificateBuilder(
+                key.certificate(),
+                BigInteger.valueOf(++serial),
+                Date.from(Instant.now().minus(Duration.ofHours(2))),
+                Date.from(Instant.now().plus(left)),
+                new X500Principal(subject),
+                pair.getPublic())
+            .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(use))
+            .addExtension(
+                Extension.subjectAlternativeName,
+                false,
+                new GeneralNames(new GeneralName(GeneralName.iPAddress, "127.0.0.1")));
+    return new Key(
+        pair.getPrivate(),
+        List.of(new JcaX509CertificateConverter().getCertificate(draft.build(signer()))));
+  }
+
+  /** A list with that one, as PEM. */
+  String revoke(Key issued) throws IOException, OperatorCreationException {
+    Date now = Date.from(Instant.now());
+    byte[] list =
+        new JcaX509v2CRLBuilder(key.certificate(), now)
+            .addCRLEntry(issued.certificate().getSerialNumber(), now, CRLReason.keyCompromise)
+            .build(signer())
+            .getEncoded();
+    return "-----BEGIN X509 CRL-----\n%s\n-----END X509 CRL-----\n"
+        .formatted(Base64.getMimeEncoder().encodeToString(list));
+  }
+
+  private ContentSigner signer() throws OperatorCreationException {
+    return new JcaContentSignerBuilder("SHA256withECDSA").build(key.secret());
+  }
+}

@@ -1,0 +1,149 @@
+package io.troupe.node.login;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.troupe.node.config.Part;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.jar.JarEntry;
+import java.util.jar.JarOutputStream;
+import javax.tools.ToolProvider;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+@Timeout(120)
+final class PluginsTest {
+  private static final String SOURCE =
+      """
+      import com.typesafe.config.Config;
+      import io.troupe.node.login.*;
+      import java.util.*;
+
+      public class Own {
+        public static class Who implements Authentication {
+          public String name() { return "own"; }
+          public Check open(Config config) {
+            return (proof, now) ->
+                proof instanceof Proof.Token t ? new Verdict.Proven(t.text()) : new Verdict.OtherKind();
+          }
+        }
+
+        public static class Numbers implements UserMapping {
+          public String name() { return "own"; }
+          public Accounts open(Config config) {
+            return user -> Optional.of(new UserIds(4000 + user.length(), 100, List.of()));
+          }
+        }
+      }
+      """;
+
+  @TempDir Path dir;
+
+  private void writeJar(Map<String, byte[]> files) throws IOException {
+    try (JarOutputStream jar = new JarOutputStream(Files.newOutputStream(dir.resolve("own.jar")))) {
+      for (Map.Entry<String, byte[]> file : files.entrySet()) {
+        jar.putNextEntry(new JarEntry(file.getKey()));
+        jar.write(file.getValue());
+      }
+    }
+  }
+
+  private static Map<String, byte[]> services() {
+    return Map.of(
+        "META-INF/services/" + Authentication.class.getName(),
+            "Own$Who".getBytes(StandardCharsets.UTF_8),
+        "META-INF/services/" + UserMapping.class.getName(),
+            "Own$Numbers".getBytes(StandardCharsets.UTF_8));
+  }
+
+  private static void refuses(String settings, String why) {
+    assertThatThrownBy(() -> Plugins.open(TestOffice.config(settings))).hasMessageContaining(why);
+  }
+
+  @Test
+  void anOperatorsJarIsUsedByItsName() throws IOException {
+    Path source = Files.writeString(dir.resolve("Own.java"), SOURCE);
+    assertThat(
+            ToolProvider.getSystemJavaCompiler()
+                .run(
+                    null,
+                    null,
+                    null,
+                    "-proc:none",
+                    "-cp",
+                    System.getProperty("java.class.path"),
+                    source.toString()))
+        .isZero();
+    Map<String, byte[]> files = new HashMap<>(services());
+    for (String name : List.of("Own.class", "Own$Who.class", "Own$Numbers.class")) {
+      files.put(name, Files.readAllBytes(dir.resolve(name)));
+    }
+    writeJar(files);
+
+    try (TestOffice office =
+        new TestOffice("authentication = own, mapping = own, plugins = \"%s\"".formatted(dir))) {
+      assertThat(TestOffice.grant(office.byToken("alice"))).contains("users:500:4005");
+    }
+  }
+
+  @Test
+  void aJarThatLacksItsClassesIsToldInALine() throws IOException {
+    writeJar(services());
+
+    refuses(
+        "authentication = own, plugins = \"%s\"".formatted(dir),
+        "cannot load a plug-in for logins");
+  }
+
+  @Test
+  void wrongSettingsAreToldAtTheStart() {
+    String ldap = "authentication = ldap, ldap.base = \"dc=org\", ldap.url = ";
+
+    assertThat(LoginSettings.of(TestOffice.config("")).isOn()).isFalse();
+    refuses(
+        "authentication = kerberos",
+        "no plug-in is called 'kerberos'; there are certificate, ldap, openid");
+    refuses("mapping = nis", "there are ldap, system");
+    refuses("plugins = \"%s/none\"".formatted(dir), "is no directory");
+    refuses("authentication = ldap", "troupe.login.ldap.url has to be set");
+    refuses(ldap + "\"ldap://ldap.invalid\"", "must be ldaps://HOST");
+    refuses(ldap + "\"ldap://127.0.0.1.invalid\"", "must be ldaps://HOST");
+    refuses(ldap + "\"ldap://localhost ldap://ldap.invalid\"", "is no URL");
+    refuses(ldap + "\"ldap://[::1]/dc=org\"", "ends with host and port");
+    refuses(ldap + "\"ldap://localhost\", ldap.base = org", "base must be a name");
+    refuses(
+        ldap + "\"ldap://localhost\", ldap.search-as = \"cn=x\"", "password-file has to be set");
+    refuses(
+        "authentication = openid, openid.issuer = \"http://id.invalid\"", "must be https://HOST");
+    refuses(
+        "authentication = openid, openid.issuer = \"https://id.invalid\"",
+        "audience has to be set");
+    refuses(
+        "authentication = certificate, certificate.authorities = \"%s/none\"".formatted(dir),
+        "cannot read the authorities");
+    for (String wrong : List.of("lowest-uid = 0", "lifetime = 31d", "port = 65536")) {
+      assertThatThrownBy(() -> Part.LOGIN.check(TestOffice.config(wrong)))
+          .hasMessageStartingWith("troupe.login." + wrong.split(" ", -1)[0] + " must be");
+    }
+  }
+
+  @Test
+  void theSystemKnowsItsUsersByTheirNamesAlone() throws IOException {
+    assumeTrue(Files.isExecutable(Path.of("/usr/bin/getent")), "needs getent");
+    UserMapping.Accounts system = Plugins.open(TestOffice.config("")).accounts();
+
+    assertThat(system.of("root").orElseThrow().uid()).isZero();
+    assertThat(system.of("root").orElseThrow().groups()).contains(0);
+    for (String none : List.of("0", "Root", "root ", "--help", "-s", "root:x", "no such user")) {
+      assertThat(system.of(none)).isEmpty();
+    }
+  }
+}
