@@ -21,7 +21,8 @@ import org.slf4j.LoggerFactory;
 final class ClientKey implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClientKey.class);
   private static final String WITHOUT_KEY =
-      "troupe client create makes one, --key or troupe.tls.key names it";
+      "troupe client create makes one, --key or troupe.tls.key names it"
+          + " (root on the node's machine: --config DATA/access.conf)";
 
   private final Config config;
   private final Security security;

@@ -4,6 +4,7 @@ import com.typesafe.config.Config;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
+import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.ports.OutsidePort;
@@ -53,6 +54,11 @@ sealed interface Remote extends AutoCloseable permits Outside, Guest {
       connected = true;
       return remote;
     } catch (ExecutionException | TimeoutException e) {
+      // A node that was started at the same moment has left its key only now.
+      Config later = LocalNodes.complete(key.config(), told);
+      if (KeyFile.of(key.config()).isEmpty() && KeyFile.of(later).isPresent()) {
+        return connect(addresses, later, settings);
+      }
       throw new FsException(Errno.EIO, remote.whyNot());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -1,0 +1,179 @@
+package io.troupe.node.it;
+
+import static io.troupe.node.it.RawGuest.get;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.troupe.actors.access.Rights;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.volume.AttributeChange;
+import io.troupe.gateway.client.TroupeClient;
+import io.troupe.gateway.client.TroupeFile;
+import io.troupe.testkit.Eventually;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Guests and quotas where it takes minutes: many writers, restarts, sleep, old capabilities and
+ * wrong clocks.
+ */
+@RequiresMount
+@Timeout(900)
+@EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+final class GuestsInTroubleTest {
+  private static final long MIB = 1 << 20;
+
+  @TempDir Path dir;
+
+  @Test
+  void sixteenWritersOnFourMountsGetTheirQuotaAndNoMore() throws IOException {
+    try (Teams teams = new Teams(dir)) {
+      Path key = teams.key("team", "--volume home");
+      teams.output("has", "quota set home --user 0 --bytes 400MiB --files 500");
+      for (int i = 0; i < 4; i++) {
+        teams.mount(i < 2 ? key : dir.resolve("operator.pem"));
+      }
+      String each =
+          "for m in 0 1 2 3; do for w in 0 1 2 3; do (d=m$m/w$m$w; %s) & done; done; wait";
+
+      String said =
+          Shell.run(dir, each.formatted("mkdir $d; dd if=/dev/zero of=$d/f bs=1M count=1000"));
+      Shell.run(
+          dir, each.formatted("for i in $(seq 100); do true 2>/dev/null >$d/$i || break; done"));
+
+      assertThat(said.lines().filter(line -> line.startsWith("dd:")))
+          .hasSize(16)
+          .allMatch(line -> line.matches("dd: error writing .*: Disk quota exceeded"));
+      assertThat(Long.parseLong(Shell.run(dir, "cat m0/w*/f | wc -c").strip()))
+          .isEqualTo(399 * MIB);
+      assertThat(Shell.run(dir, "find m3/ -uid 0 | wc -l")).isEqualTo("500\n");
+    }
+  }
+
+  @Test
+  void aGuestKeepsItsFilesAndLocksThroughARestartAndASleep() throws Exception {
+    try (Teams teams = new Teams(dir)) {
+      Path key = teams.key("team", "--volume home:/a");
+      Path one = teams.mount(key);
+      TroupeProcess sleeper = teams.lastMounted();
+      Path other = teams.mount(key);
+      try (FileChannel file =
+          FileChannel.open(
+              one.resolve("open"),
+              StandardOpenOption.CREATE,
+              StandardOpenOption.READ,
+              StandardOpenOption.WRITE)) {
+        assertThat(file.lock().isValid()).isTrue();
+        assertThat(file.write(ByteBuffer.wrap(new byte[] {1}))).isOne();
+        file.force(true);
+
+        teams.head.kill();
+        teams.cluster.startHead("is running", "");
+        assertThat(file.write(ByteBuffer.wrap(new byte[] {2}))).isOne();
+        file.force(true);
+        assertThat(isLocked(other.resolve("open"))).isTrue();
+
+        sleeper.stop();
+        Eventually.holds("it is given up", Teams.LIMIT, () -> !isLocked(other.resolve("open")));
+        sleeper.goOn();
+        Eventually.holds(
+            "it has told what is open",
+            Teams.LIMIT,
+            () -> sleeper.output().contains("event=connected-anew"));
+        assertThat(file.write(ByteBuffer.wrap(new byte[] {3}))).isOne();
+      }
+
+      assertThat(Files.readAllBytes(other.resolve("open"))).containsExactly(1, 2, 3);
+    }
+  }
+
+  private static boolean isLocked(Path path) throws IOException {
+    try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
+      return file.tryLock() == null;
+    }
+  }
+
+  @Test
+  void whoHasLostItsRightsIsOutWithinAMinute() throws IOException {
+    try (Teams teams = new Teams(dir);
+        RawGuest guest =
+            new RawGuest(teams.cluster.head(), teams.key("team", "--volume home --squash-root"))) {
+      FileId hello = teams.file("/a/hello");
+      byte[] capability = guest.capability(hello, Rights.READ).orThrow();
+      guest.show(hello, capability).orThrow();
+      guest.transfer(ObjectRequest.Kind.READ, hello, 1, new byte[1]).orThrow();
+
+      get(teams.home.setAttributes("/a/hello", AttributeChange.NONE.withMode(0600)));
+
+      Eventually.holds(
+          "it is out",
+          Duration.ofMinutes(1),
+          () ->
+              guest.transfer(ObjectRequest.Kind.READ, hello, 1, new byte[1])
+                  instanceof Result.Failed<?>);
+      assertThat(
+              Stream.of(guest.show(hello, capability), guest.capability(hello, Rights.READ))
+                  .map(RawGuest::errno))
+          .containsOnly(Errno.EACCES);
+      Teams.saysOnce(teams.osd, "client team has shown a capability that has expired");
+    }
+  }
+
+  @Test
+  void anOsdWhoseClockIsAnHourOffServesNoGuest() throws IOException {
+    Optional<Path> faketime =
+        Stream.of("x86_64", "aarch64")
+            .map(cpu -> Path.of("/usr/lib/" + cpu + "-linux-gnu/faketime/libfaketimeMT.so.1"))
+            .filter(Files::exists)
+            .findAny();
+    assumeTrue(faketime.isPresent(), "libfaketime is not installed");
+    try (Teams teams = new Teams(dir)) {
+      Path key = teams.key("team", "--volume home:/a");
+      teams.osd.terminate();
+      try (TroupeProcess late =
+              TroupeProcess.startWith(
+                  List.of(
+                      "LD_PRELOAD=" + faketime.get(),
+                      "FAKETIME=+1h",
+                      "DONT_FAKE_MONOTONIC=1",
+                      "FAKETIME_FORCE_MONOTONIC_FIX=0"),
+                  "is running",
+                  List.of(
+                      "node",
+                      "--roles",
+                      "osd",
+                      "--port",
+                      "0",
+                      "--data",
+                      dir.resolve("osd").toString(),
+                      "--seed",
+                      teams.cluster.head(),
+                      "-Dtroupe.tls.local-nodes=" + dir.resolve("late")));
+          TroupeClient guest = teams.cluster.connect(key);
+          TroupeFile hello = get(get(guest.openVolume("home")).open("/hello"))) {
+        assertThatThrownBy(() -> get(hello.read(ByteBuffer.allocate(1), 0)))
+            .hasMessageContaining("EACCES")
+            .hasMessageContaining("clock");
+        Teams.saysOnce(
+            late,
+            "client team has shown a capability that has expired, or the clock of its MRC is behind this one");
+      }
+    }
+  }
+}
