@@ -79,7 +79,7 @@ final class LoginCommand implements Callable<Integer> {
     Key key = OfficeWords.key(pair, said.getFirst());
     file.write(key);
 
-    boolean isFound = out == null && pointTo(file, note);
+    boolean isFound = out == null && KeyFile.of(config).isEmpty() && pointTo(file, note, LocalNodes.complete(config, List.of(at.node())));
     System.out.printf(
         "Logged in as %s until %s. The key is in %s: verbs and mounts take it with --node %s%s%n",
         key.bearer().map(Bearer::name).orElseThrow(),
@@ -121,15 +121,10 @@ final class LoginCommand implements Callable<Integer> {
     }
   }
 
-  /** Not where this user runs that node: its verbs go on finding the key of the node. */
-  private static boolean pointTo(KeyFile file, Path note) throws IOException {
-    if (Files.exists(note)) {
-      Config noted = ConfigFactory.parseFile(note.toFile());
-      Path former =
-          noted.hasPath(KeyFile.KEY) ? Path.of(noted.getString(KeyFile.KEY)) : file.path();
-      if (!former.equals(file.path()) && Files.exists(former)) {
-        return false;
-      }
+  /** Not where verbs find another kind of key, as that of a node which this user runs. */
+  private static boolean pointTo(KeyFile file, Path note, Config found) throws IOException {
+    if (KeyFile.of(found).filter(former -> !isOfLogin(former)).isPresent()) {
+      return false;
     }
     Path draft = Files.createTempFile(note.resolveSibling("."), ".login-", ".new");
     try {

@@ -61,6 +61,11 @@ public final class Office implements AutoCloseable {
     this.desk = desk;
   }
 
+  /** Of a node that takes no logins. */
+  public static Office open(String node, Security security, Clerk clerk) throws IOException {
+    return open(node, security, clerk, 0);
+  }
+
   /**
    * Listens on a free port.
    *

@@ -143,7 +143,8 @@ final class LoginCommandTest {
 
   @Test
   void whoRunsTheNodeGoesOnFindingItsKey() throws IOException {
-    KeyFile ofNode = new KeyFile(Files.createFile(dir.resolve("key.pem")));
+    KeyFile ofNode = new KeyFile(dir.resolve("key.pem"));
+    ofNode.write(new TestKeys().client("other"));
     Files.createDirectory(dir.resolve("nodes"));
     Files.writeString(
         LocalNodes.file(config(), TestOffice.NODE), LocalNodes.text(Mode.TLS, ofNode, ""));
