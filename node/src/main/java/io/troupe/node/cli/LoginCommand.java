@@ -79,7 +79,10 @@ final class LoginCommand implements Callable<Integer> {
     Key key = OfficeWords.key(pair, said.getFirst());
     file.write(key);
 
-    boolean isFound = out == null && KeyFile.of(config).isEmpty() && pointTo(file, note, LocalNodes.complete(config, List.of(at.node())));
+    boolean isFound =
+        out == null
+            && KeyFile.of(config).isEmpty()
+            && pointTo(file, note, LocalNodes.complete(config, List.of(at.node())));
     System.out.printf(
         "Logged in as %s until %s. The key is in %s: verbs and mounts take it with --node %s%s%n",
         key.bearer().map(Bearer::name).orElseThrow(),
