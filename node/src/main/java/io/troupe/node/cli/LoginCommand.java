@@ -8,8 +8,8 @@ import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Key;
 import io.troupe.actors.security.KeyFile;
 import io.troupe.actors.security.Mode;
+import io.troupe.node.keys.LoginDesk;
 import io.troupe.node.keys.LoginWord;
-import io.troupe.node.keys.Reception;
 import io.troupe.sharding.security.LocalNodes;
 import io.troupe.sharding.security.OfficeWords;
 import io.troupe.sharding.security.Offices;
@@ -64,7 +64,7 @@ final class LoginCommand implements Callable<Integer> {
     List<String> words =
         new ArrayList<>(
             List.of(
-                Reception.LOGIN,
+                LoginDesk.LOGIN,
                 OfficeWords.of(pair.getPublic()),
                 Long.toString(self.getUid()),
                 Long.toString(self.getGid())));

@@ -4,7 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
 import io.troupe.actors.security.Key;
 import io.troupe.actors.security.KeyFile;
-import io.troupe.node.keys.Reception;
+import io.troupe.node.keys.LoginDesk;
 import java.io.ByteArrayOutputStream;
 import java.io.Console;
 import java.io.IOException;
@@ -46,11 +46,11 @@ final class ProofOptions {
   /** The kind of proof, and what goes with it. */
   List<String> words() throws IOException {
     if (certificate != null) {
-      return List.of(Reception.CERTIFICATE);
+      return List.of(LoginDesk.CERTIFICATE);
     }
     return token == null
-        ? List.of(Reception.PASSWORD, user, password())
-        : List.of(Reception.TOKEN, token(token));
+        ? List.of(LoginDesk.PASSWORD, user, password())
+        : List.of(LoginDesk.TOKEN, token(token));
   }
 
   @SuppressWarnings("SystemConsoleNull") // JDK 25 has none without a terminal, as before 22

@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Where a node with role dir issues keys: a port with TLS, one request a connection, for the {@link
- * Clerk} or the {@link Reception}. Unlike all others it speaks with who has no key yet.
+ * Clerk} or the {@link LoginDesk}. Unlike all others it speaks with who has no key yet.
  */
 public final class Office implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Office.class);
@@ -84,7 +84,7 @@ public final class Office implements AutoCloseable {
    * Listens for logins, on a port of their own: there any certificate may be shown, and none leads
    * to the clerk. Nor can a slow provider keep keys from being renewed or withdrawn.
    */
-  public static Office forLogins(String node, int port, Security security, Reception reception)
+  public static Office forLogins(String node, int port, Security security, LoginDesk logins)
       throws IOException {
     ServerSocket server;
     try {
@@ -98,7 +98,7 @@ public final class Office implements AutoCloseable {
     Supplier<Trust> anybody = () -> new Trust(shown -> List.of(shown.getFirst()), bearer -> false);
     Desk desk =
         (call, trust, words) ->
-            reception.answer(call.getInetAddress(), shown(call), words, security::refused);
+            logins.answer(call.getInetAddress(), shown(call), words, security::refused);
     return new Office(server, node, security, anybody, desk).start();
   }
 

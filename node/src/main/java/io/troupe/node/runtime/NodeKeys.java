@@ -12,8 +12,8 @@ import io.troupe.node.keys.Authority;
 import io.troupe.node.keys.Clerk;
 import io.troupe.node.keys.Ledger;
 import io.troupe.node.keys.LedgerGossip;
+import io.troupe.node.keys.LoginDesk;
 import io.troupe.node.keys.Office;
-import io.troupe.node.keys.Reception;
 import io.troupe.node.keys.Registrar;
 import io.troupe.node.login.LoginSettings;
 import io.troupe.node.login.Plugins;
@@ -171,8 +171,8 @@ final class NodeKeys implements AutoCloseable {
             ClusterNode.addressOf(system),
             settings.port(),
             security,
-            new Reception(
-                plugins.get(), registrar, InstantSource.system(), Reception.WRONG_PASSWORD_TAKES));
+            new LoginDesk(
+                plugins.get(), registrar, InstantSource.system(), LoginDesk.WRONG_PASSWORD_TAKES));
     parts.add(office);
     LOG.info(
         "address={} by={} event=logins-open",

@@ -7,7 +7,7 @@ import io.troupe.actors.directory.Role;
 import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Key;
 import io.troupe.node.keys.Clerk;
-import io.troupe.node.keys.Reception;
+import io.troupe.node.keys.LoginDesk;
 import io.troupe.node.keys.TestKeys;
 import io.troupe.sharding.security.OfficeWords;
 import java.io.IOException;
@@ -67,7 +67,7 @@ final class CertificateLoginTest {
           .hasMessageContaining("one common name, and has 2");
       assertThatThrownBy(() -> office.byCertificate(expired)).isInstanceOf(IOException.class);
       assertThatThrownBy(() -> office.byCertificate(stolen)).isInstanceOf(IOException.class);
-      assertThatThrownBy(() -> office.logIn(500, Optional.empty(), Reception.CERTIFICATE))
+      assertThatThrownBy(() -> office.logIn(500, Optional.empty(), LoginDesk.CERTIFICATE))
           .hasMessageContaining("takes logins alone");
       assertThat(office.ledger.lines()).isEmpty();
     }
@@ -101,7 +101,7 @@ final class CertificateLoginTest {
               new String[] {OfficeWords.RENEW, fresh},
               new String[] {Clerk.CREATE, "x", fresh},
               new String[] {Clerk.INVITE, "dir", "60"})) {
-        assertThatThrownBy(() -> office.askReception(Optional.of(posing), words))
+        assertThatThrownBy(() -> office.askDesk(Optional.of(posing), words))
             .hasMessageContaining("takes logins alone");
         assertThatThrownBy(() -> office.askClerk(posing, words))
             .hasMessageContaining("no answer of the office");

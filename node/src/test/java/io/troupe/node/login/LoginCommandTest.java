@@ -13,8 +13,8 @@ import io.troupe.actors.security.Mode;
 import io.troupe.actors.security.Pem;
 import io.troupe.node.cli.TroupeCommand;
 import io.troupe.node.config.Configuration;
+import io.troupe.node.keys.LoginDesk;
 import io.troupe.node.keys.LoginWord;
-import io.troupe.node.keys.Reception;
 import io.troupe.node.keys.TestKeys;
 import io.troupe.sharding.security.LocalNodes;
 import java.io.ByteArrayInputStream;
@@ -166,7 +166,7 @@ final class LoginCommandTest {
 
   @Test
   void eachFailureIsALineOnBothSidesWithoutASecret() {
-    Logger logger = (Logger) LoggerFactory.getLogger(Reception.class);
+    Logger logger = (Logger) LoggerFactory.getLogger(LoginDesk.class);
     ListAppender<ILoggingEvent> log = new ListAppender<>();
     log.start();
     logger.addAppender(log);

@@ -10,7 +10,7 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Key;
 import io.troupe.node.keys.Clerk;
-import io.troupe.node.keys.Reception;
+import io.troupe.node.keys.LoginDesk;
 import io.troupe.node.keys.TestKeys;
 import io.troupe.sharding.security.OfficeWords;
 import java.io.IOException;
@@ -68,7 +68,7 @@ final class LoginKeysTest {
           .isBetween(Instant.now().plusSeconds(11 * 3600), Instant.now().plusSeconds(12 * 3600));
       assertThat(
               TestOffice.grant(
-                  office.logIn(0, Optional.empty(), Reception.PASSWORD, "alice", RIGHT)))
+                  office.logIn(0, Optional.empty(), LoginDesk.PASSWORD, "alice", RIGHT)))
           .isEqualTo("rw users:0:2001 groups:0:3001/0:60/0:70 login");
     }
   }
@@ -78,7 +78,7 @@ final class LoginKeysTest {
     ids = new UserIds(2001, -2, IntStream.range(-302, -2).boxed().toList());
     try (TestOffice office = open("")) {
       Key key =
-          office.logIn(Integer.MAX_VALUE, Optional.empty(), Reception.PASSWORD, "alice", RIGHT);
+          office.logIn(Integer.MAX_VALUE, Optional.empty(), LoginDesk.PASSWORD, "alice", RIGHT);
 
       IdMap gids = key.bearer().flatMap(Bearer::grant).flatMap(Grant::users).orElseThrow().gids();
       assertThat(List.of(-2, -302, -49)).allMatch(gids::reaches);
@@ -86,13 +86,13 @@ final class LoginKeysTest {
       assertThatThrownBy(() -> office.askClerk(key, Clerk.LIST))
           .hasMessageContaining("takes the key of a node");
       assertThat(
-              office.askReception(
+              office.askDesk(
                   Optional.empty(),
-                  Reception.LOGIN,
+                  LoginDesk.LOGIN,
                   PUBLIC,
                   "1",
                   "1",
-                  Reception.PASSWORD,
+                  LoginDesk.PASSWORD,
                   "alice",
                   RIGHT))
           .endsWith("46");
@@ -139,7 +139,7 @@ final class LoginKeysTest {
     try (TestOffice office = open("");
         TestOffice other = open("")) {
       Key first = office.byPassword("alice", RIGHT);
-      Key second = office.logIn(777, Optional.empty(), Reception.PASSWORD, "alice", RIGHT);
+      Key second = office.logIn(777, Optional.empty(), LoginDesk.PASSWORD, "alice", RIGHT);
       Key elsewhere = other.byPassword("alice", RIGHT);
       assertThat(office.ledger.lines()).hasSize(1);
       Key bob = office.byPassword("bob", RIGHT);
@@ -260,7 +260,7 @@ final class LoginKeysTest {
             Stream.of(words.split(" ", -1))
                 .map(w -> w.equals("K") ? PUBLIC : w)
                 .toArray(String[]::new);
-        assertThatThrownBy(() -> office.askReception(Optional.empty(), said))
+        assertThatThrownBy(() -> office.askDesk(Optional.empty(), said))
             .hasMessageContaining("takes logins alone");
       }
       assertThatThrownBy(() -> office.byToken("t"))

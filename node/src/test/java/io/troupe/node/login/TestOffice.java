@@ -13,9 +13,9 @@ import io.troupe.node.config.Configuration;
 import io.troupe.node.keys.Authority;
 import io.troupe.node.keys.Clerk;
 import io.troupe.node.keys.Ledger;
+import io.troupe.node.keys.LoginDesk;
 import io.troupe.node.keys.LoginWord;
 import io.troupe.node.keys.Office;
-import io.troupe.node.keys.Reception;
 import io.troupe.node.keys.Registrar;
 import io.troupe.node.keys.TestKeys;
 import io.troupe.sharding.security.OfficeWords;
@@ -78,7 +78,7 @@ final class TestOffice implements AutoCloseable {
             name -> Optional.of(HOME).filter(id -> name.equals("home")));
     logins =
         Office.forLogins(
-            NODE, 0, security, new Reception(plugins, registrar, () -> now, wrongPasswordTakes));
+            NODE, 0, security, new LoginDesk(plugins, registrar, () -> now, wrongPasswordTakes));
     office =
         Office.open(
             NODE,
@@ -118,7 +118,7 @@ final class TestOffice implements AutoCloseable {
     return Offices.ask(office.address(), security.trust(), Optional.of(as), words);
   }
 
-  List<String> askReception(Optional<Key> shown, String... words) throws IOException {
+  List<String> askDesk(Optional<Key> shown, String... words) throws IOException {
     return Offices.ask(word.office(), word.trust(), shown, words);
   }
 
@@ -127,21 +127,21 @@ final class TestOffice implements AutoCloseable {
     KeyPair pair = Key.pair();
     List<String> words =
         new ArrayList<>(
-            List.of(Reception.LOGIN, OfficeWords.of(pair.getPublic()), "" + local, "" + local));
+            List.of(LoginDesk.LOGIN, OfficeWords.of(pair.getPublic()), "" + local, "" + local));
     words.addAll(List.of(proof));
-    return OfficeWords.key(pair, askReception(shown, words.toArray(String[]::new)).getFirst());
+    return OfficeWords.key(pair, askDesk(shown, words.toArray(String[]::new)).getFirst());
   }
 
   Key byPassword(String user, String password) throws IOException {
-    return logIn(500, Optional.empty(), Reception.PASSWORD, user, password);
+    return logIn(500, Optional.empty(), LoginDesk.PASSWORD, user, password);
   }
 
   Key byToken(String token) throws IOException {
-    return logIn(500, Optional.empty(), Reception.TOKEN, token);
+    return logIn(500, Optional.empty(), LoginDesk.TOKEN, token);
   }
 
   Key byCertificate(Key shown) throws IOException {
-    return logIn(500, Optional.of(shown), Reception.CERTIFICATE);
+    return logIn(500, Optional.of(shown), LoginDesk.CERTIFICATE);
   }
 
   /** With the authentication of the settings, and the same numbers for all. */

@@ -32,8 +32,8 @@ import org.slf4j.LoggerFactory;
  * What an {@link Office} answers at its port for logins. It knows no bearers: a certificate is a
  * proof here, which a plug-in may believe. Thread-safe.
  */
-public final class Reception {
-  private static final Logger LOG = LoggerFactory.getLogger(Reception.class);
+public final class LoginDesk {
+  private static final Logger LOG = LoggerFactory.getLogger(LoginDesk.class);
 
   /**
    * Public key, the caller's uid and gid on its machine, then the kind of proof and its words;
@@ -77,7 +77,7 @@ public final class Reception {
   private final Duration wrongPasswordTakes;
   private final Brake brake = new Brake();
 
-  public Reception(
+  public LoginDesk(
       Plugins plugins, Registrar registrar, InstantSource clock, Duration wrongPasswordTakes) {
     this.plugins = plugins;
     this.registrar = registrar;
