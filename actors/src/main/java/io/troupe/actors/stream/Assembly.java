@@ -25,6 +25,11 @@ final class Assembly implements FragmentHandler {
 
     /** What came is no frame: whoever sent it waits for an answer that nobody can give. */
     default void broken(int session, String why) {}
+
+    /** The same of what TLS does not take, which that has logged. */
+    default void refused(int session, String why) {
+      broken(session, why);
+    }
   }
 
   /** One message on its way in. One of the last three is called, once. */
@@ -130,8 +135,8 @@ final class Assembly implements FragmentHandler {
   }
 
   /** Nothing more of that session can be read. */
-  void broken(int session, String why) {
-    target.broken(session, why);
+  void refused(int session, String why) {
+    target.refused(session, why);
   }
 
   private Optional<Partial> begin(DirectBuffer buffer, int offset, int length, int session) {

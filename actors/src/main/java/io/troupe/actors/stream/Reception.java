@@ -350,6 +350,11 @@ final class Reception {
     @Override
     public void broken(int session, String why) {
       malformed = why;
+      refused(session, why);
+    }
+
+    @Override
+    public void refused(int session, String why) {
       Peer.Origin origin = new Peer.Origin(sameHost, session);
       peers
           .values()

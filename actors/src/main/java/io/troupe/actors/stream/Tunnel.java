@@ -181,7 +181,7 @@ final class Tunnel implements FrameSink, FragmentHandler {
           plain -> opened(plain, session));
     } catch (IOException e) {
       over = true;
-      assembly.broken(session, "what TLS does not take: " + e.getMessage());
+      assembly.refused(session, "what TLS does not take: " + e.getMessage());
     }
   }
 
