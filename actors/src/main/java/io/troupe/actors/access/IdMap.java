@@ -77,6 +77,17 @@ public record IdMap(List<Range> ranges) {
     return move(ofClient, Range::client, Range::cluster);
   }
 
+  /** Whether that one of the client stands for one of the cluster, and no more. */
+  public boolean isOfOne(int ofClient) {
+    long id = Integer.toUnsignedLong(ofClient);
+    return ranges.stream()
+            .filter(r -> id >= r.client() && id - r.client() < r.count())
+            .mapToLong(r -> r.cluster() - r.client())
+            .distinct()
+            .count()
+        == 1;
+  }
+
   public int toCluster(int ofClient) {
     return find(ofClient).orElse(NOBODY);
   }

@@ -278,7 +278,8 @@ record ChangeScreening(Lookout lookout, OptionalInt uid) {
             .orElse(Optional.of(c.value()));
     return value.isEmpty()
         ? Steps.failed(
-            Errno.EINVAL, "no access control list of users and groups that this client's key maps")
+            Errno.EINVAL,
+            "no access control list of users and groups that this client's key maps, each to one")
         : Steps.ok(
             new Passed(
                 new VolumeCommand.SetXattr(

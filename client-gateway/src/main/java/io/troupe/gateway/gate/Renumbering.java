@@ -13,10 +13,19 @@ import io.troupe.actors.volume.FileDescription;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Users and groups on their way between a guest and the cluster. */
-record Renumbering(IdMap uids, IdMap gids) {
+/**
+ * Users and groups on their way between a guest and the cluster.
+ *
+ * @param otherGroup of what a mapped user makes in a group that is not
+ */
+record Renumbering(IdMap uids, IdMap gids, int otherGroup) {
   static Optional<Renumbering> of(Grant grant) {
-    return grant.users().map(u -> new Renumbering(u.uids(), u.gids()));
+    return grant
+        .users()
+        .map(
+            u ->
+                new Renumbering(
+                    u.uids(), u.gids(), grant.isLogin() ? u.gids().toCluster(0) : IdMap.NOBODY));
   }
 
   // ---- in
@@ -24,7 +33,9 @@ record Renumbering(IdMap uids, IdMap gids) {
   Caller in(Caller c) {
     boolean isKnown = uids.find(c.uid()).isPresent();
     return new Caller(
-        uids.toCluster(c.uid()), isKnown ? gids.toCluster(c.gid()) : IdMap.NOBODY, c.masked());
+        uids.toCluster(c.uid()),
+        isKnown ? gids.find(c.gid()).orElse(otherGroup) : IdMap.NOBODY,
+        c.masked());
   }
 
   /** Empty where it names somebody who is not mapped, but for who is shown as the owner. */
@@ -46,15 +57,17 @@ record Renumbering(IdMap uids, IdMap gids) {
     return wanted.getAsInt() == out(map, now) ? OptionalInt.of(now) : map.find(wanted.getAsInt());
   }
 
-  /** Of an ACL; empty where it names somebody who is not mapped, or is none. */
+  /**
+   * Of an ACL; empty where it names somebody who is not mapped or stands for several, or is none.
+   */
   Optional<byte[]> in(byte[] acl) {
     return Acl.decode(acl)
         .filter(
             a ->
                 a.equals(
                     a.renumbered(
-                        uid -> uids.find(uid).isPresent() ? uid : ~uid,
-                        gid -> gids.find(gid).isPresent() ? gid : ~gid)))
+                        uid -> uids.isOfOne(uid) ? uid : ~uid,
+                        gid -> gids.isOfOne(gid) ? gid : ~gid)))
         .map(a -> a.renumbered(uids::toCluster, gids::toCluster).encode());
   }
 

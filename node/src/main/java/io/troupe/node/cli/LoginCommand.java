@@ -17,6 +17,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.security.KeyPair;
 import java.util.ArrayList;
 import java.util.List;
@@ -68,7 +69,7 @@ final class LoginCommand implements Callable<Integer> {
                 OfficeWords.of(pair.getPublic()),
                 Long.toString(self.getUid()),
                 Long.toString(self.getGid())));
-    words.addAll(proof.words());
+    words.addAll(proof.words(at.node()));
     Optional<Key> shown = proof.certificate(config);
     List<String> said;
     try {
@@ -77,6 +78,10 @@ final class LoginCommand implements Callable<Integer> {
       throw new CommandFailure("cannot log in: " + e.getMessage(), e);
     }
     Key key = OfficeWords.key(pair, said.getFirst());
+    requireFree(file);
+    if (Files.exists(file.path()) && Files.size(file.path()) == 0) {
+      Files.setPosixFilePermissions(file.path(), PosixFilePermissions.fromString("rw-------"));
+    }
     file.write(key);
 
     boolean isFound =
@@ -103,14 +108,15 @@ final class LoginCommand implements Callable<Integer> {
     return note.resolveSibling(String.valueOf(note.getFileName()).replaceFirst("\\.conf$", ".pem"));
   }
 
-  /** Before a password is asked for. */
-  private static void requireFree(KeyFile file) {
+  /** Before a password is asked for, and again behind that. */
+  private static void requireFree(KeyFile file) throws IOException {
     if (!Files.isWritable(file.path().resolveSibling("."))) {
       throw new CommandFailure("cannot make " + file.path() + "; --out names another file");
     }
-    if (Files.exists(file.path()) && !isOfLogin(file)) {
+    if (Files.exists(file.path())
+        && !(isOfLogin(file) && file.isOf(Files.getOwner(Path.of("/proc/self"))))) {
       throw new CommandFailure(
-          file.path() + " exists, and is no key of a login; --out names another file");
+          file.path() + " exists, and is no key of a login of yours; --out names another file");
     }
   }
 

@@ -44,21 +44,21 @@ final class ProofOptions {
   private @Nullable Path certificate;
 
   /** The kind of proof, and what goes with it. */
-  List<String> words() throws IOException {
+  List<String> words(String node) throws IOException {
     if (certificate != null) {
       return List.of(LoginDesk.CERTIFICATE);
     }
     return token == null
-        ? List.of(LoginDesk.PASSWORD, user, password())
+        ? List.of(LoginDesk.PASSWORD, user, password(node))
         : List.of(LoginDesk.TOKEN, token(token));
   }
 
   @SuppressWarnings("SystemConsoleNull") // JDK 25 has none without a terminal, as before 22
-  private String password() throws IOException {
+  private String password(String node) throws IOException {
     Console console = System.console();
     String password;
     if (console != null && console.isTerminal()) {
-      char[] typed = console.readPassword("Password of %s: ", user);
+      char[] typed = console.readPassword("Password of %s at %s: ", user, node);
       password = typed == null ? "" : new String(typed);
     } else if (isTyped()) {
       throw new CommandFailure(

@@ -44,7 +44,10 @@ final class Brake {
 
   private Duration owed(String who, Instant now) {
     Duration owed = Duration.between(now, rested.getOrDefault(who, now));
-    return owed.isNegative() ? Duration.ZERO : owed;
+    // Nobody owes more, unless the clock was set back.
+    return owed.isNegative() || owed.compareTo(PAUSE.multipliedBy(TRIES)) > 0
+        ? Duration.ZERO
+        : owed;
   }
 
   /** That one try alone: else who has an account could guess on between logins. */

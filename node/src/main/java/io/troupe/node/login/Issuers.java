@@ -27,6 +27,7 @@ import javax.net.ssl.X509TrustManager;
 public record Issuers(X509TrustManager rules, List<CRL> revoked) {
   private static final Pattern LIST =
       Pattern.compile("-----BEGIN X509 CRL-----[^-]*-----END X509 CRL-----");
+  private static final Pattern REST_OF_LIST = Pattern.compile("BEGIN X509 CRL|[\\x00-\\x08]");
 
   /** Throws with a line that names the file. */
   public static Issuers read(Path file) throws IOException {
@@ -35,23 +36,34 @@ public record Issuers(X509TrustManager rules, List<CRL> revoked) {
     }
     String text = Files.readString(file, StandardCharsets.ISO_8859_1);
     try {
+      List<CRL> revoked = lists(text);
       KeyStore store = KeyStore.getInstance("PKCS12");
       store.load(null, null);
       for (X509Certificate authority : Pem.certificates(text)) {
-        store.setCertificateEntry("authority-" + store.size(), authority);
+        if (revoked.stream().noneMatch(list -> list.isRevoked(authority))) {
+          store.setCertificateEntry("authority-" + store.size(), authority);
+        }
       }
       TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
       factory.init(store);
-      List<CRL> revoked = new ArrayList<>();
-      for (Matcher m = LIST.matcher(text); m.find(); ) {
-        revoked.add(
-            CertificateFactory.getInstance("X.509")
-                .generateCRL(
-                    new ByteArrayInputStream(m.group().getBytes(StandardCharsets.ISO_8859_1))));
-      }
       return new Issuers((X509TrustManager) factory.getTrustManagers()[0], List.copyOf(revoked));
     } catch (GeneralSecurityException e) {
       throw new IOException("cannot use the authorities " + file + ": " + e.getMessage(), e);
     }
+  }
+
+  /** One that was passed over would let in whom it names. */
+  private static List<CRL> lists(String text) throws GeneralSecurityException {
+    List<CRL> lists = new ArrayList<>();
+    for (Matcher m = LIST.matcher(text); m.find(); ) {
+      lists.add(
+          CertificateFactory.getInstance("X.509")
+              .generateCRL(
+                  new ByteArrayInputStream(m.group().getBytes(StandardCharsets.ISO_8859_1))));
+    }
+    if (REST_OF_LIST.matcher(LIST.matcher(text).replaceAll("")).find()) {
+      throw new GeneralSecurityException("a list of revoked certificates is cut short, or not PEM");
+    }
+    return lists;
   }
 }

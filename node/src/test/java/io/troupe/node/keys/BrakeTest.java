@@ -25,4 +25,12 @@ final class BrakeTest {
     assertThat(brake.take(List.of("other", "bob"), NOW)).isZero();
     assertThat(brake.take(List.of("other", "alice"), NOW.plus(Brake.PAUSE))).isZero();
   }
+
+  @Test
+  void aClockThatIsSetBackHoldsNobodyUp() {
+    Instant now = Instant.ofEpochSecond(100_000);
+    assertThat(brake.take(List.of("alice"), now)).isZero();
+
+    assertThat(brake.take(List.of("alice"), now.minusSeconds(3_600))).isZero();
+  }
 }

@@ -89,6 +89,20 @@ final class CertificateLoginTest {
   }
 
   @Test
+  void aListThatIsCutShortLetsNobodyIn() throws Exception {
+    Key lost = authority.person("CN=alice");
+    try (TestOffice office = open()) {
+      Files.writeString(
+          dir.resolve("ca.pem"),
+          authority.revoke(lost).substring(0, 100),
+          StandardOpenOption.APPEND);
+
+      assertThatThrownBy(() -> office.byCertificate(lost))
+          .hasMessageContaining("cannot check logins now");
+    }
+  }
+
+  @Test
   void oneThatReadsAsANodesIsNone() throws Exception {
     Key posing = authority.person(Bearer.fresh("head", Set.of(Role.DIR)).subject());
     String fresh = OfficeWords.of(Key.pair().getPublic());

@@ -84,12 +84,21 @@ final class LdapServer {
     List<LdapEntry> found =
         search("(&(objectClass=" + kind + ")(uid={0}))", name, "uid", "uidNumber", "gidNumber")
             .stream()
-            .filter(entry -> entry.values("uid").contains(name))
+            .filter(entry -> nameOf(entry).equals(Optional.of(name)))
             .toList();
     if (found.size() > 1) {
       throw new IOException("%s has %d entries with the uid %s".formatted(url, found.size(), name));
     }
     return found.stream().findFirst();
+  }
+
+  /** Of several one counts, so that a withdrawal meets all keys of a person. */
+  private static Optional<String> nameOf(LdapEntry entry) {
+    List<String> all = entry.values("uid").stream().sorted().toList();
+    return all.stream()
+        .filter(uid -> entry.dn().startsWith("uid=" + uid + ","))
+        .findFirst()
+        .or(() -> all.stream().findFirst());
   }
 
   List<LdapEntry> groupsOf(String name) throws IOException {
