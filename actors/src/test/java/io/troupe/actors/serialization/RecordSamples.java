@@ -23,6 +23,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Random;
+import java.util.Set;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -44,6 +45,8 @@ final class RecordSamples {
       Type argument = p.getActualTypeArguments()[0];
       if (raw == List.class) {
         return Stream.generate(() -> of(argument)).limit(random.nextInt(4)).toList();
+      } else if (raw == Set.class) {
+        return Set.copyOf(Stream.generate(() -> of(argument)).limit(random.nextInt(4)).toList());
       } else if (raw == Optional.class) {
         return random.nextBoolean() ? Optional.of(of(argument)) : Optional.empty();
       } else if (raw == ActorRef.class) {
