@@ -103,7 +103,7 @@ class StaleInodesTest {
 
     assertThat(first.error()).isEqualTo(InvalInodeOut.CODE);
     assertThat(kernel.reply().error()).isZero();
-    assertThat(cluster.calls("open")).isEqualTo(2);
+    assertThat(cluster.calls("open")).as("that of the lookup").isEqualTo(1);
   }
 
   private long newFile() {

@@ -80,7 +80,7 @@ class CodecTest {
     stored[0]++;
     assertThatThrownBy(() -> InodeCodec.decode(5, stored)).hasMessageContaining("inode 5");
     stored[0]--;
-    stored[1] |= 0x40; // of a later version: something follows that is not known here
+    stored[1] |= (byte) 0x80; // of a later version: something follows that is not known here
     assertThatThrownBy(() -> InodeCodec.decode(5, stored)).hasMessageContaining("flags");
   }
 
