@@ -70,7 +70,8 @@ final class ObjectServer implements AutoCloseable {
         Payload.stamp(part, r.object());
         answer.ok(part, INCARNATION);
       }
-      case PUNCH -> answer.failed(Errno.EOPNOTSUPP, "the streams' benchmark has no holes");
+      case PUNCH, SHOW ->
+          answer.failed(Errno.EOPNOTSUPP, "the streams' benchmark only reads and writes");
     }
   }
 

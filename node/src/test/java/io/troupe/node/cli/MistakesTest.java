@@ -110,7 +110,7 @@ final class MistakesTest {
   @ParameterizedTest
   @CsvSource({
     "status --nosuch, 'Unknown option: ''--nosuch''', troupe status --help",
-    "quota, 'Unmatched argument at index 0: ''quota''', troupe --help",
+    "quorum, 'Unmatched argument at index 0: ''quorum''', troupe --help",
     "help nosuch, 'Unknown subcommand ''nosuch''; ', troupe --help",
     "mkvol, 'Missing required parameter: ''NAME''', troupe mkvol --help",
     "mkvol a --mode 999, 'must be octal, such as 755, not 999', troupe mkvol --help",

@@ -55,16 +55,16 @@ final class NewerBuild {
         "        Build.class, DirectoryCommand.Beat.class);");
     b.change(
         ACTORS + "fs/Attributes.java",
-        "    @Added Optional<FileTime> btime) {",
+        "    @Added List<Long> trees) {",
         """
-            @Added Optional<FileTime> btime,
+            @Added List<Long> trees,
             @Added String color) {
           public Attributes(
               long inode, int mode, int nlink, int uid, int gid, int rdev, long sizeBytes,
               int truncateEpoch, FileTime atime, FileTime mtime, FileTime ctime,
-              Optional<FileTime> btime) {
+              Optional<FileTime> btime, List<Long> trees) {
             this(inode, mode, nlink, uid, gid, rdev, sizeBytes, truncateEpoch, atime, mtime, ctime,
-                btime, "red");
+                btime, trees, "red");
           }
         """);
     b.change(
