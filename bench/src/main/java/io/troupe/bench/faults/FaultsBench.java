@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -165,9 +166,11 @@ public final class FaultsBench implements Callable<Integer> {
     applications.add(GitWork.start(inEach(cluster, "git").reversed(), thinks));
     applications.add(SharedWork.start(inEach(cluster, "shared"), Duration.ofMillis(think)));
     applications.add(BurstWork.start(inEach(cluster, "bursts"), Duration.ofMillis(think)));
-    if (quota) {
-      applications.add(QuotaWork.start(inEach(cluster, "quota"), Duration.ofSeconds(1)));
-    }
+    Optional<QuotaWork> filling =
+        quota
+            ? Optional.of(QuotaWork.start(inEach(cluster, "quota"), Duration.ofSeconds(1)))
+            : Optional.empty();
+    filling.ifPresent(applications::add);
     Dice dice = new Dice(random, away);
     for (int round = 1; round <= rounds && System.nanoTime() - end < 0; round++) {
       TimeUnit.SECONDS.sleep(between);
@@ -187,6 +190,7 @@ public final class FaultsBench implements Callable<Integer> {
     }
     applications.forEach(Application::stop);
     verify(cluster, applications);
+    filling.ifPresent(work -> System.out.println("quota: " + work.summary()));
     System.out.println("copies: " + cluster.compareCopies(VOLUME));
     applications.forEach(a -> a.failures().forEach(f -> System.out.println("in the end: " + f)));
     return outcomes.failed() + applications.stream().mapToInt(Application::failed).sum() == 0;

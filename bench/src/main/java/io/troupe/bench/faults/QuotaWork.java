@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -33,6 +34,7 @@ final class QuotaWork extends Application {
 
   private final List<Path> roots;
   private long filledAt = System.nanoTime();
+  private final LongSummaryStatistics fills = new LongSummaryStatistics();
 
   private QuotaWork(List<Path> roots, Duration thinks) {
     super(roots.getFirst(), thinks);
@@ -91,6 +93,7 @@ final class QuotaWork extends Application {
       }
       written += writer.resultNow();
     }
+    fills.accept(written);
     if (written >= LIMIT_BYTES - WRITERS * SLACK_BYTES) {
       filledAt = System.nanoTime();
     }
@@ -98,6 +101,14 @@ final class QuotaWork extends Application {
         || System.nanoTime() - filledAt > ROOM_COMES_BACK.toNanos()) {
       throw new WrongResult(written + " bytes were written under a quota of " + LIMIT_BYTES);
     }
+  }
+
+  /** Once it has stopped. */
+  String summary() {
+    return fills.getCount() == 0
+        ? "never filled"
+        : "filled %d times, with %d to %d of %d bytes"
+            .formatted(fills.getCount(), fills.getMin(), fills.getMax(), LIMIT_BYTES);
   }
 
   /** Until it is refused; the close has to succeed. */
