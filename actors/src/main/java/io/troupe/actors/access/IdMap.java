@@ -10,7 +10,8 @@ import java.util.stream.Collectors;
 
 /**
  * Which users, or groups, of a client are which of the cluster. All others are {@link #NOBODY}, in
- * both directions; where ranges overlap the first counts.
+ * both directions; where ranges overlap the first counts, and access control lists cannot name the
+ * number.
  */
 public record IdMap(List<Range> ranges) {
   /** As Linux shows who has no number. */

@@ -103,7 +103,7 @@ final class EngineWire implements Wire {
   public void receive(ByteBuffer came, Out plain) throws IOException {
     while (came.hasRemaining()) {
       if (Pieces.move(came, gathered) == 0) {
-        throw new SSLException("a record that is too long");
+        throw engine.refuse("a record that is too long");
       }
       gathered.flip();
       boolean more = true;
@@ -136,7 +136,7 @@ final class EngineWire implements Wire {
       case BUFFER_UNDERFLOW -> {
         return false;
       }
-      case BUFFER_OVERFLOW -> throw new SSLException("a record that is too long");
+      case BUFFER_OVERFLOW -> throw engine.refuse("a record that is too long");
       case CLOSED -> throw new EOFException("the other side has closed");
       case OK -> {}
     }

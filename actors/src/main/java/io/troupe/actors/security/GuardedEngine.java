@@ -176,7 +176,7 @@ final class GuardedEngine extends SSLEngine {
     }
   }
 
-  private SSLException refuse(String why) {
+  SSLException refuse(String why) {
     state = State.OVER;
     refused.accept(why);
     return new SSLException(why);

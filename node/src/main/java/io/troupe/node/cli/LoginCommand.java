@@ -17,7 +17,6 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
-import java.nio.file.attribute.PosixFilePermissions;
 import java.security.KeyPair;
 import java.util.ArrayList;
 import java.util.List;
@@ -80,7 +79,7 @@ final class LoginCommand implements Callable<Integer> {
     Key key = OfficeWords.key(pair, said.getFirst());
     requireFree(file);
     if (Files.exists(file.path()) && Files.size(file.path()) == 0) {
-      Files.setPosixFilePermissions(file.path(), PosixFilePermissions.fromString("rw-------"));
+      Files.delete(file.path()); // its mode would stay
     }
     file.write(key);
 

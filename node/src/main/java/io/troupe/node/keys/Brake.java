@@ -44,8 +44,9 @@ final class Brake {
 
   private Duration owed(String who, Instant now) {
     Duration owed = Duration.between(now, rested.getOrDefault(who, now));
-    // Nobody owes more, unless the clock was set back.
-    return owed.isNegative() || owed.compareTo(PAUSE.multipliedBy(TRIES)) > 0
+    // Nobody owes so much, unless the clock was set back; a call that is overtaken owes a little
+    // more.
+    return owed.isNegative() || owed.compareTo(PAUSE.multipliedBy(2L * TRIES)) > 0
         ? Duration.ZERO
         : owed;
   }

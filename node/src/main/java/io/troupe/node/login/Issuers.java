@@ -12,11 +12,14 @@ import java.security.cert.CRL;
 import java.security.cert.CertificateFactory;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
+import javax.security.auth.x500.X500Principal;
 
 /**
  * Authorities other than the cluster's, as a file of PEM names them.
@@ -39,10 +42,8 @@ public record Issuers(X509TrustManager rules, List<CRL> revoked) {
       List<CRL> revoked = lists(text);
       KeyStore store = KeyStore.getInstance("PKCS12");
       store.load(null, null);
-      for (X509Certificate authority : Pem.certificates(text)) {
-        if (revoked.stream().noneMatch(list -> list.isRevoked(authority))) {
-          store.setCertificateEntry("authority-" + store.size(), authority);
-        }
+      for (X509Certificate authority : believed(Pem.certificates(text), revoked)) {
+        store.setCertificateEntry("authority-" + store.size(), authority);
       }
       TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
       factory.init(store);
@@ -65,5 +66,21 @@ public record Issuers(X509TrustManager rules, List<CRL> revoked) {
       throw new GeneralSecurityException("a list of revoked certificates is cut short, or not PEM");
     }
     return lists;
+  }
+
+  /** Without those that are revoked, and all below them. */
+  private static List<X509Certificate> believed(List<X509Certificate> all, List<CRL> revoked) {
+    List<X509Certificate> left = new ArrayList<>(all);
+    Set<X500Principal> gone = new HashSet<>();
+    for (int depth = 0; depth < all.size(); depth++) {
+      for (X509Certificate authority : List.copyOf(left)) {
+        if (gone.contains(authority.getIssuerX500Principal())
+            || revoked.stream().anyMatch(list -> list.isRevoked(authority))) {
+          gone.add(authority.getSubjectX500Principal());
+          left.remove(authority);
+        }
+      }
+    }
+    return left;
   }
 }

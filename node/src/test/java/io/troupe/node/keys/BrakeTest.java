@@ -27,6 +27,16 @@ final class BrakeTest {
   }
 
   @Test
+  void aCallThatWasOvertakenGainsNothing() {
+    Instant now = Instant.ofEpochSecond(100_000);
+    for (int i = 0; i < Brake.TRIES; i++) {
+      assertThat(brake.take(List.of("alice"), now)).isZero();
+    }
+
+    assertThat(brake.take(List.of("alice"), now.minusMillis(1))).isPositive();
+  }
+
+  @Test
   void aClockThatIsSetBackHoldsNobodyUp() {
     Instant now = Instant.ofEpochSecond(100_000);
     assertThat(brake.take(List.of("alice"), now)).isZero();
