@@ -34,7 +34,15 @@ public record Grant(boolean writes, Optional<Place> place, Optional<Users> users
    * @param root the client sees this directory as the root
    * @param label what both were called then, for people
    */
-  public record Place(VolumeId volume, long root, String label) {}
+  public record Place(VolumeId volume, long root, String label) {
+    /** A certificate has to fit into a handshake. */
+    private static final int LONGEST_LABEL = 200;
+
+    /** With as much of that name as a key has room for. */
+    public static Place called(String name, VolumeId volume, long root) {
+      return new Place(volume, root, name.substring(0, Math.min(name.length(), LONGEST_LABEL)));
+    }
+  }
 
   /** As whom the client may act. */
   public record Users(IdMap uids, IdMap gids) {}

@@ -15,8 +15,6 @@ import picocli.CommandLine.TypeConversionException;
 
 /** What {@code troupe client create} is told that a key allows. */
 final class GrantOptions {
-  /** A certificate has to fit into a handshake. */
-  private static final int LONGEST_LABEL = 200;
 
   enum Mode {
     RO,
@@ -113,11 +111,7 @@ final class GrantOptions {
     try (TroupeVolume opened = troupe.await(troupe.client().openVolume(named.volume()))) {
       long root = named.directory(troupe, opened);
       opened.quotas().enclose(root);
-      String label = named.toString();
-      return new Grant.Place(
-          opened.id(),
-          root,
-          label.length() > LONGEST_LABEL ? label.substring(0, LONGEST_LABEL) : label);
+      return Grant.Place.called(named.toString(), opened.id(), root);
     }
   }
 

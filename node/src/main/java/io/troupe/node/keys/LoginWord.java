@@ -2,13 +2,8 @@ package io.troupe.node.keys;
 
 import io.troupe.actors.security.Trust;
 import io.troupe.sharding.ClusterNode;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
-import java.util.Base64;
 import java.util.HexFormat;
 
 /**
@@ -28,7 +23,7 @@ public record LoginWord(String node, int port, String authority) {
 
   /** {@code host:port}. */
   public String office() {
-    return node.substring(0, node.lastIndexOf(':') + 1) + port;
+    return Office.address(node, port);
   }
 
   /** For one connection to it. */
@@ -39,28 +34,19 @@ public record LoginWord(String node, int port, String authority) {
   }
 
   public String encode() {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try (DataOutputStream out = new DataOutputStream(bytes)) {
-      out.write(HexFormat.of().parseHex(authority));
-      out.writeShort(port);
-      out.writeUTF(node);
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return PREFIX + Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toByteArray());
+    return OneWord.encode(
+        PREFIX,
+        out -> {
+          out.write(HexFormat.of().parseHex(authority));
+          out.writeShort(port);
+          out.writeUTF(node);
+        });
   }
 
-  /** Throws {@link IllegalArgumentException} for what is none. Mail may have broken its line. */
+  /** Throws {@link IllegalArgumentException} for what is none. */
   public static LoginWord decode(String text) {
-    String joined = text.replaceAll("\\s", "");
     try {
-      if (!joined.startsWith(PREFIX)) {
-        throw new IOException("another beginning");
-      }
-      DataInputStream in =
-          new DataInputStream(
-              new ByteArrayInputStream(
-                  Base64.getUrlDecoder().decode(joined.substring(PREFIX.length()))));
+      DataInputStream in = OneWord.decode(PREFIX, text);
       String authority = HexFormat.of().formatHex(in.readNBytes(HASH_BYTES));
       int port = in.readUnsignedShort();
       return new LoginWord(ClusterNode.hostPort(in.readUTF()), port, authority);

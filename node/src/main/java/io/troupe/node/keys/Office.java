@@ -127,7 +127,12 @@ public final class Office implements AutoCloseable {
 
   /** {@code host:port}. */
   public String address() {
-    return node.substring(0, node.lastIndexOf(':') + 1) + port();
+    return address(node, port());
+  }
+
+  /** That of the one at a port of the node at {@code host:port}. */
+  static String address(String node, int port) {
+    return node.substring(0, node.lastIndexOf(':') + 1) + port;
   }
 
   private void run() {

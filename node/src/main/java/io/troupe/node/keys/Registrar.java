@@ -18,8 +18,6 @@ import java.util.function.Function;
 
 /** Issues the keys of those who have proven who they are. Thread-safe. */
 public final class Registrar {
-  /** A certificate has to fit into a handshake. */
-  private static final int LONGEST_LABEL = 200;
 
   private final Authority authority;
   private final Ledger ledger;
@@ -77,9 +75,7 @@ public final class Registrar {
             .apply(name)
             .orElseThrow(
                 () -> new Refusal("logins are for the volume " + name + ", which does not exist"));
-    return Optional.of(
-        new Grant.Place(
-            id, FileId.ROOT_INODE, name.substring(0, Math.min(name.length(), LONGEST_LABEL))));
+    return Optional.of(Grant.Place.called(name, id, FileId.ROOT_INODE));
   }
 
   /** Before anybody has the key: else it could not be withdrawn. Returns its id. */

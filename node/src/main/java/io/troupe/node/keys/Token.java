@@ -4,12 +4,8 @@ import io.troupe.actors.directory.Role;
 import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Pem;
 import io.troupe.sharding.ClusterNode;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
-import java.io.DataOutputStream;
 import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 import java.security.SecureRandom;
@@ -17,7 +13,6 @@ import java.security.cert.X509Certificate;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
-import java.util.Base64;
 import java.util.HexFormat;
 import java.util.Set;
 
@@ -75,34 +70,25 @@ public record Token(
 
   /** {@code host:port}. */
   public String office() {
-    return seed.substring(0, seed.lastIndexOf(':') + 1) + officePort;
+    return Office.address(seed, officePort);
   }
 
   public String encode() {
-    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
-    try (DataOutputStream out = new DataOutputStream(bytes)) {
-      out.write(HEX.parseHex(authority + secret));
-      out.writeLong(until.getEpochSecond());
-      out.writeShort(officePort);
-      out.writeUTF(seed);
-      out.writeUTF(Bearer.kind(roles));
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
-    }
-    return PREFIX + Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toByteArray());
+    return OneWord.encode(
+        PREFIX,
+        out -> {
+          out.write(HEX.parseHex(authority + secret));
+          out.writeLong(until.getEpochSecond());
+          out.writeShort(officePort);
+          out.writeUTF(seed);
+          out.writeUTF(Bearer.kind(roles));
+        });
   }
 
-  /** Throws {@link IllegalArgumentException} for what is none. Mail may have broken its line. */
+  /** Throws {@link IllegalArgumentException} for what is none. */
   public static Token decode(String text) {
-    String joined = text.replaceAll("\\s", "");
     try {
-      if (!joined.startsWith(PREFIX)) {
-        throw new IOException("another beginning");
-      }
-      DataInputStream in =
-          new DataInputStream(
-              new ByteArrayInputStream(
-                  Base64.getUrlDecoder().decode(joined.substring(PREFIX.length()))));
+      DataInputStream in = OneWord.decode(PREFIX, text);
       String authority = HEX.formatHex(in.readNBytes(HASH_BYTES));
       String secret = HEX.formatHex(in.readNBytes(SECRET_BYTES));
       Instant until = Instant.ofEpochSecond(in.readLong());

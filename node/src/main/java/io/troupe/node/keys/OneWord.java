@@ -1,0 +1,38 @@
+package io.troupe.node.keys;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.Base64;
+
+/** Bytes as people pass them on: a prefix, and base64url. */
+final class OneWord {
+  interface Writer {
+    void write(DataOutputStream out) throws IOException;
+  }
+
+  private OneWord() {}
+
+  static String encode(String prefix, Writer fields) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try (DataOutputStream out = new DataOutputStream(bytes)) {
+      fields.write(out);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return prefix + Base64.getUrlEncoder().withoutPadding().encodeToString(bytes.toByteArray());
+  }
+
+  /** Mail may have broken its line. Throws {@link IllegalArgumentException} for other signs. */
+  static DataInputStream decode(String prefix, String text) throws IOException {
+    String joined = text.replaceAll("\\s", "");
+    if (!joined.startsWith(prefix)) {
+      throw new IOException("another beginning");
+    }
+    return new DataInputStream(
+        new ByteArrayInputStream(Base64.getUrlDecoder().decode(joined.substring(prefix.length()))));
+  }
+}
