@@ -56,7 +56,10 @@ public final class Protocol {
   /** In which keys have grants, and volumes trees, quotas and an audit log. */
   public static final int GRANTS = 15;
 
-  public static final int NEWEST = GRANTS;
+  /** In which content and name changes travel in batches, and a write can carry its sync. */
+  public static final int BULK_TRANSFERS = 16;
+
+  public static final int NEWEST = BULK_TRANSFERS;
 
   private Protocol() {}
 }
