@@ -4,7 +4,6 @@ import io.aeron.driver.MediaDriver;
 import io.aeron.driver.ThreadingMode;
 import io.aeron.driver.media.ReceiveChannelEndpoint;
 import io.aeron.driver.media.SendChannelEndpoint;
-import io.troupe.actors.security.Mode;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -124,9 +123,7 @@ final class Drivers {
     try {
       MediaDriver driver = MediaDriver.launchEmbedded(context(settings, directory, idle));
       try {
-        if (settings.security().mode() != Mode.NONE) {
-          DriverDirectories.keepToThisUser(directory);
-        }
+        DriverDirectories.keepToThisUser(directory);
         return new Driver(driver, settings, remotePeers, idle);
       } catch (RuntimeException | Error e) {
         CloseHelper.quietClose(driver);

@@ -165,6 +165,7 @@ public final class ObjectStreamClient implements AutoCloseable {
     // Shared memory tells nobody whose key it is.
     if (osd.hostId().equals(hostId)
         && Files.isDirectory(directory)
+        && Files.isExecutable(directory) // only the OSD's user and root can enter it
         && settings.security().grant().filter(Grant::isLimited).isEmpty()
         && (settings.security().mode() == Mode.NONE || DriverDirectories.isOfThisUser(directory))) {
       if (!DriverDirectories.isAlive(directory)) {

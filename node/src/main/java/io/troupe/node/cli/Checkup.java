@@ -2,6 +2,7 @@ package io.troupe.node.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.troupe.node.runtime.DataPermissions;
 import io.troupe.sharding.ClusterNode;
 import io.troupe.sharding.downing.Door;
 import java.io.IOException;
@@ -121,6 +122,12 @@ final class Checkup {
         disk.getUsableSpace() > FREE_BYTES,
         what + ": " + ByteSize.show(disk.getUsableSpace()) + " free",
         "nodes keep some of that for deletions; take a larger disk");
+    if (Files.exists(directory.resolve("node.lock"))) {
+      expect(
+          !DataPermissions.isAccessibleToOthers(directory),
+          "permissions of " + what,
+          "other users can enter it; run chmod 700 " + directory);
+    }
     if (isInUse(directory.resolve("node.lock"))) {
       expect(false, what, "a node runs with it");
     }

@@ -30,7 +30,10 @@ import picocli.CommandLine.ParentCommand;
 final class DoctorCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
 
-  @Option(names = "--data", paramLabel = "DIR", description = "look at this data directory, too")
+  @Option(
+      names = "--data",
+      paramLabel = "DIR",
+      description = "data directory to check (default: that of troupe up, if it exists)")
   private @Nullable Path data;
 
   @Option(names = "--port", paramLabel = "PORT", description = "of a node that is to run here")
@@ -59,6 +62,8 @@ final class DoctorCommand implements Callable<Integer> {
     checkup.port(port == null ? config.getInt("troupe.node.port") : port);
     if (data != null) {
       checkup.data(data);
+    } else if (Files.isDirectory(UpCommand.defaultData())) {
+      checkup.data(UpCommand.defaultData());
     }
     for (String seed : seeds) {
       checkup.node(ClusterNode.hostPort(seed));

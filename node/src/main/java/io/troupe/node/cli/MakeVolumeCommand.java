@@ -6,6 +6,7 @@ import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.node.runtime.ProcessUser;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -84,15 +85,16 @@ final class MakeVolumeCommand implements Callable<Integer> {
       description = "permissions of the root directory, octal (default: ${DEFAULT-VALUE})")
   private int mode;
 
-  @Option(names = "--uid", description = "owner of the root directory")
-  private int uid;
+  @Option(names = "--uid", description = "owner of the root directory (default: the current user)")
+  private @Nullable Integer uid;
 
-  @Option(names = "--gid", description = "group of the root directory")
-  private int gid;
+  @Option(names = "--gid", description = "group of the root directory (default: the current group)")
+  private @Nullable Integer gid;
 
   @Override
   public Integer call() throws InterruptedException {
     Config config = TroupeCommand.of(parent).load(ConfigFactory.empty());
+    ProcessUser user = ProcessUser.current();
     VolumePolicy policy;
     try {
       policy =
@@ -103,8 +105,8 @@ final class MakeVolumeCommand implements Callable<Integer> {
                           : Math.toIntExact(config.getBytes("troupe.volume.object-size")),
                       width != null ? width : config.getInt("troupe.volume.width")),
                   mode,
-                  uid,
-                  gid)
+                  uid != null ? uid : user.uid(),
+                  gid != null ? gid : user.gid())
               .withReplicas(replicas != null ? replicas : config.getInt("troupe.volume.replicas"));
       if (durability != null) {
         policy = policy.with(durability);

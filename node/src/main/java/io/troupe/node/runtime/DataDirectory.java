@@ -104,7 +104,7 @@ public final class DataDirectory implements AutoCloseable {
 
   private static DataDirectory take(Path root, boolean osd, String giveUp) throws IOException {
     try {
-      Files.createDirectories(root);
+      DataPermissions.createRoot(root);
     } catch (FileAlreadyExistsException e) {
       throw new IOException("data directory " + root + " is not a directory", e);
     }
@@ -114,7 +114,9 @@ public final class DataDirectory implements AutoCloseable {
       lock(lockFile, root);
       NodeId node = identify(root, osd, giveUp);
       DataFormat.begin(root);
-      return new DataDirectory(root, node, giveUp, lockFile);
+      DataDirectory data = new DataDirectory(root, node, giveUp, lockFile);
+      DataPermissions.secure(root, List.of(data.lsm(), data.objects()));
+      return data;
     } catch (IOException e) {
       lockFile.close();
       throw e;

@@ -11,8 +11,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.util.Set;
 
-/** Small files that are there whole or not at all, whatever ends the process or the machine. */
+/** Writes small files atomically and durably, accessible to their owner only. */
 final class DurableFile {
   private DurableFile() {}
 
@@ -20,7 +21,7 @@ final class DurableFile {
   static void write(Path directory, String name, String text) throws IOException {
     Path draft = directory.resolve(name + ".new");
     Files.deleteIfExists(draft);
-    try (FileChannel c = FileChannel.open(draft, CREATE_NEW, WRITE)) {
+    try (FileChannel c = FileChannel.open(draft, Set.of(CREATE_NEW, WRITE), DataPermissions.FILE)) {
       ByteBuffer bytes = StandardCharsets.UTF_8.encode(text);
       while (bytes.hasRemaining()) {
         c.write(bytes);
@@ -38,7 +39,7 @@ final class DurableFile {
   /** Durable when it returns; its parent is there. */
   static void makeDirectory(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
-      Files.createDirectory(directory);
+      Files.createDirectory(directory, DataPermissions.DIRECTORY);
       syncDirectory(directory.resolveSibling("."));
     }
   }

@@ -494,7 +494,10 @@ public final class NodeRuntime implements AutoCloseable {
     return client.orElseThrow(() -> new IllegalStateException("this node has no role gateway"));
   }
 
-  /** Makes a volume with the defaults unless there is one of that name. */
+  /**
+   * Creates a volume with the default settings unless one of that name exists. Its root directory
+   * belongs to the user of this process.
+   */
   public void makeVolumeIfMissing(String name) throws InterruptedException {
     if (Registry.get(system).view().volume(name).isPresent()) {
       return;
@@ -502,12 +505,14 @@ public final class NodeRuntime implements AutoCloseable {
     Config c = options.config().getConfig("troupe.volume");
     StripingPolicy striping =
         new StripingPolicy(Math.toIntExact(c.getBytes("object-size")), c.getInt("width"));
+    ProcessUser user = ProcessUser.current();
     try {
       await(
           client()
               .createVolume(
                   name,
-                  new VolumePolicy(striping, 0755, 0, 0).withReplicas(c.getInt("replicas")),
+                  new VolumePolicy(striping, 0755, user.uid(), user.gid())
+                      .withReplicas(c.getInt("replicas")),
                   c.getInt("metadata-replicas"),
                   c.getInt("partitions")));
     } catch (FsException e) {

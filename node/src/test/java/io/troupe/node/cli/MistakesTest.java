@@ -7,6 +7,7 @@ import io.troupe.lsm.Durability;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
 import io.troupe.lsm.WriteBatch;
+import io.troupe.node.runtime.DataDirectory;
 import io.troupe.testkit.Eventually;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -15,6 +16,7 @@ import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
@@ -236,6 +238,19 @@ final class MistakesTest {
     assertThat(run(base.toArray(String[]::new)).out())
         .containsPattern("troupe.node.join-timeout = 30s +default\n");
     isOneLine(run("config", "troupe.nod"), "no key is called troupe.nod");
+  }
+
+  @Test
+  void doctorReportsADataDirectoryThatOtherUsersCanEnter() throws IOException {
+    Path data = dir.resolve("data");
+    DataDirectory.open(data).close();
+    assertThat(run("doctor", "--port", "0", "--data", data.toString()).out())
+        .contains("ok       permissions of data directory " + data);
+
+    Files.setPosixFilePermissions(data, PosixFilePermissions.fromString("rwxr-xr-x"));
+
+    assertThat(run("doctor", "--port", "0", "--data", data.toString()).out())
+        .contains("note     permissions of data directory " + data, "chmod 700 " + data);
   }
 
   @Test

@@ -187,6 +187,14 @@ final class EncryptedStreamsTest {
   }
 
   @Test
+  void sharedMemoryIsPrivateWithoutKeysToo() throws IOException {
+    Path driver = Path.of(osd(Security.NONE).driverDirectory());
+
+    assertThat(PosixFilePermissions.toString(Files.getPosixFilePermissions(driver)))
+        .isEqualTo("rwx------");
+  }
+
+  @Test
   void servesNobodyWithoutAKeyThatCounts() throws IOException {
     Security ofOsd = KEYS.security(Mode.TLS);
     StreamEndpoint osd = osd(ofOsd);

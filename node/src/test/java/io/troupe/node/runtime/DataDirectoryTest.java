@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -35,6 +36,46 @@ final class DataDirectoryTest {
       }
       return d.node();
     }
+  }
+
+  private static String mode(Path path) throws IOException {
+    return PosixFilePermissions.toString(Files.getPosixFilePermissions(path));
+  }
+
+  private static Path chmod(Path path, String mode) throws IOException {
+    return Files.setPosixFilePermissions(path, PosixFilePermissions.fromString(mode));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aNewDataDirectoryIsPrivate(boolean existsEmpty) throws IOException {
+    Path data = dir.resolve("parent/data");
+    if (existsEmpty) {
+      chmod(Files.createDirectories(data), "rwxr-xr-x");
+    }
+
+    start(data, true, "");
+
+    assertThat(List.of(mode(data), mode(data.resolve("lsm")), mode(data.resolve("objects"))))
+        .containsOnly("rwx------");
+    assertThat(mode(data.resolve("node.id"))).isEqualTo("rw-------");
+    assertThat(mode(dir.resolve("parent")))
+        .isEqualTo(mode(Files.createDirectory(dir.resolve("default"))));
+  }
+
+  @Test
+  void worldReadableStoresBecomePrivateAndOtherModesStay() throws IOException {
+    Path data = dir.resolve("data");
+    start(data, true, "");
+    chmod(data, "rwxr-xr-x");
+    chmod(data.resolve("objects"), "rwxr-xr-x");
+    chmod(data.resolve("lsm"), "rwxr-x---");
+
+    start(data, true, "");
+
+    assertThat(mode(data.resolve("objects"))).isEqualTo("rwx------");
+    assertThat(mode(data.resolve("lsm"))).isEqualTo("rwxr-x---");
+    assertThat(mode(data)).isEqualTo("rwxr-xr-x");
   }
 
   private static void delete(Path tree) throws IOException {
