@@ -20,7 +20,7 @@ import java.util.concurrent.CompletionStage;
  * Where another OSD of a set has what was to be read, by the one that serves it, at the moment of
  * its answer. In a set a place holds one content ever: who reads there later gets that, or zeros
  * where it was freed or never came, or what a disk has made of it. The checksum of each block tells
- * which.
+ * which. Zeros are never accepted, because other content can have the same checksum.
  *
  * @param member that is to be asked
  * @param load how much the OSD reads that says so: who reads more is to refuse
@@ -37,6 +37,8 @@ public record Reference(NodeId member, long load, Transfer answer, List<Run> run
   public static final int MOST_RUNS = 8;
 
   private static final int MOST_BLOCKS = Frame.MAX_PAYLOAD / BLOCK;
+  private static final MemorySegment ZEROS = MemorySegment.ofArray(new byte[BLOCK]);
+  private static final int CHECKSUM_OF_ZEROS = Frame.checksum(ZEROS);
 
   /**
    * Blocks that lie behind each other.
@@ -98,11 +100,11 @@ public record Reference(NodeId member, long load, Transfer answer, List<Run> run
           if (!came) {
             return Fetched.MISSED;
           }
-          if (!isRight(memory, whole, last)) {
-            return Fetched.WRONG;
+          Fetched verdict = verify(memory, whole, last);
+          if (verdict == Fetched.RIGHT) {
+            memory.asSlice(whole).copyFrom(last.asSlice(0, memory.byteSize() - whole));
           }
-          memory.asSlice(whole).copyFrom(last.asSlice(0, memory.byteSize() - whole));
-          return Fetched.RIGHT;
+          return verdict;
         });
   }
 
@@ -126,17 +128,21 @@ public record Reference(NodeId member, long load, Transfer answer, List<Run> run
     return pieces;
   }
 
-  private boolean isRight(MemorySegment memory, long whole, MemorySegment last) {
+  private Fetched verify(MemorySegment memory, long whole, MemorySegment last) {
     long at = 0;
     for (Run r : runs) {
       for (int checksum : r.checksums) {
-        if (Frame.checksum(at < whole ? memory.asSlice(at, BLOCK) : last) != checksum) {
-          return false;
+        MemorySegment block = at < whole ? memory.asSlice(at, BLOCK) : last;
+        if (Frame.checksum(block) != checksum) {
+          return Fetched.WRONG;
+        }
+        if (checksum == CHECKSUM_OF_ZEROS && block.mismatch(ZEROS) < 0) {
+          return Fetched.MISSED; // the member may lack a block that has the same checksum
         }
         at += BLOCK;
       }
     }
-    return true;
+    return Fetched.RIGHT;
   }
 
   // ---- as the detail of an answer

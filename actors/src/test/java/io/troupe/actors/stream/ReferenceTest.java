@@ -80,6 +80,20 @@ final class ReferenceTest {
         .isTrue();
   }
 
+  /** A member that lacks a block returns zeros, and other content can have their checksum. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2})
+  void doesNotAcceptZerosThatMatchTheChecksum(int block) {
+    byte[] segment = new byte[3 * BLOCK];
+    new Random(1).nextBytes(segment);
+    Arrays.fill(segment, block * BLOCK, (block + 1) * BLOCK, (byte) 0);
+    MemorySegment memory = MemorySegment.ofArray(new byte[3 * BLOCK - 1]);
+
+    Reference.Fetched fetched = fetch(to(segment, 3 * BLOCK - 1, 0), source(segment), memory);
+
+    assertThat(fetched).isEqualTo(Reference.Fetched.MISSED);
+  }
+
   /** In whole blocks, and in the part of the last one that nobody asked for, too. */
   @ParameterizedTest
   @ValueSource(ints = {0, 70_000, 100_000, 102_399})

@@ -275,6 +275,11 @@ public final class CopiedDisk implements BlockDisk {
     return refill.filter(r -> r.isKnown(member)).isPresent() && below <= coverage.first(member);
   }
 
+  /** As {@link #has}, for this node's own copy. */
+  boolean hasLocally(long below) {
+    return refill.filter(r -> has(r.self(), below)).isPresent();
+  }
+
   /** Who can be asked, and should have all before a location that the index refers to. */
   public List<NodeId> having(long below) {
     return copies.members().stream()

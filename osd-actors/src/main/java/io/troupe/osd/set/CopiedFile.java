@@ -214,7 +214,17 @@ final class CopiedFile implements BlockFile {
   }
 
   private Copy copyOf(Copies.Member m) {
-    return (offset, into) -> readCopy(m, offset, into);
+    return (offset, into) -> {
+      // Asked first: a member that completes during the read may still have returned a hole.
+      boolean isComplete = disk.has(m.node(), location(offset + into.remaining()));
+      readCopy(m, offset, into);
+      return isComplete;
+    };
+  }
+
+  @Override
+  public boolean isKnownToHold(long offset, long length) {
+    return disk.hasLocally(location(offset + length));
   }
 
   private void readCopy(Copies.Member m, long offset, ByteBuffer into) throws IOException {

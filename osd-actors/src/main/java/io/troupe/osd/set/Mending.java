@@ -4,12 +4,14 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.id.NodeId;
 import io.troupe.osd.store.BlockFile;
+import io.troupe.osd.store.ZeroBlocks;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.zip.CRC32C;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -84,7 +86,7 @@ final class Mending {
         long end = at;
         while (end < good.byteSize()
             && isSame(here, good, end)
-            && !(isReadable && isSame(there, good, end))) {
+            && !(isReadable && isIntact(there, good, end))) {
           end += CopiedFile.BLOCK;
         }
         if (end > at) {
@@ -109,6 +111,24 @@ final class Mending {
       }
       return Found.UNKNOWN;
     }
+  }
+
+  /**
+   * Whether a member's block must be kept. A block that matches the checksum is never overwritten,
+   * even if it differs, because it may be the only right one. Zeros prove nothing: a missing block
+   * reads as zeros.
+   */
+  private static boolean isIntact(MemorySegment there, MemorySegment good, long at) {
+    MemorySegment block = there.asSlice(at, CopiedFile.BLOCK);
+    return isSame(there, good, at)
+        || (!ZeroBlocks.isZero(block)
+            && checksum(block) == checksum(good.asSlice(at, CopiedFile.BLOCK)));
+  }
+
+  private static long checksum(MemorySegment block) {
+    CRC32C crc = new CRC32C();
+    crc.update(block.asByteBuffer());
+    return crc.getValue();
   }
 
   private static boolean isSame(MemorySegment one, MemorySegment other, long block) {

@@ -2,6 +2,7 @@ package io.troupe.osd.set;
 
 import io.troupe.osd.store.BlockDisk;
 import io.troupe.osd.store.BlockFile;
+import io.troupe.osd.store.ZeroBlocks;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -49,11 +50,11 @@ final class OwnBlocks {
 
   private static void copyContent(int segment, long at, MemorySegment bytes, Filling.Copy there)
       throws IOException {
-    MemorySegment zeros = MemorySegment.ofArray(new byte[BLOCK]);
+
     long end = bytes.byteSize();
     for (long i = 0; i < end; ) {
       long first = i;
-      while (i < end && bytes.asSlice(i, BLOCK).mismatch(zeros) >= 0) {
+      while (i < end && !ZeroBlocks.isZero(bytes.asSlice(i, BLOCK))) {
         i += BLOCK;
       }
       if (i > first) {

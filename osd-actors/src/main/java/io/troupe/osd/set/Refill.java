@@ -118,6 +118,10 @@ public final class Refill {
     disk.filledBy(this);
   }
 
+  NodeId self() {
+    return self;
+  }
+
   private List<NodeId> all() {
     List<NodeId> all = new ArrayList<>();
     all.add(self);

@@ -36,9 +36,15 @@ public interface BlockFile extends Closeable {
     /**
      * As {@link BlockFile#read}.
      *
+     * @return whether this copy {@linkplain BlockFile#isKnownToHold is known to hold} the range
      * @throws CopyAwayException if nobody knows now what it has
      */
-    void read(long offset, ByteBuffer into) throws IOException;
+    boolean read(long offset, ByteBuffer into) throws IOException;
+  }
+
+  /** Whether this copy is known to have received all blocks of a range that the index refers to. */
+  default boolean isKnownToHold(long offset, long length) {
+    return true;
   }
 
   /** Those that others have now, any of which may be better than this one. */

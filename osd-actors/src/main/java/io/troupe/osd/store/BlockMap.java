@@ -1,5 +1,6 @@
 package io.troupe.osd.store;
 
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.Map;
@@ -20,7 +21,8 @@ import java.util.TreeMap;
  * bytes are in a record of {@link InlineBlocks}, and their checksums are those of these bytes.
  * Blocks of segment 0, which there is not, are lost: an error until they are written whole. Format
  * 3 is format 2 with the truncate epoch (i32) in which the object began behind the format; it is
- * written of files that were truncated, so that {@link Cuts} tell what they cut off.
+ * written of files that were truncated, so that {@link Cuts} tell what they cut off. In all formats
+ * {@link ZeroBlocks} may follow the runs.
  */
 final class BlockMap {
   static final int BLOCK_BYTES = 4096;
@@ -41,8 +43,17 @@ final class BlockMap {
   /** A map's node, an array's header, a number. */
   private static final int INLINE_HEADER_BYTES = 80;
 
+  /** Whether bytes that were read from a segment are the block that was written. */
+  enum Match {
+    YES,
+    NO,
+    /** Zeros that fit the checksum, but the index cannot tell them from a missing block. */
+    UNPROVEN
+  }
+
   private long[] locations = new long[0];
   private int[] checksums = new int[0];
+  private ZeroBlocks zeroBlocks = ZeroBlocks.NONE;
 
   /** Allocated since the map was last sealed: the durable index does not know them. */
   private boolean[] fresh = new boolean[0];
@@ -209,6 +220,27 @@ final class BlockMap {
     return checksums[block];
   }
 
+  /** Checks the bytes that a segment returned for a block. */
+  Match verify(int block, MemorySegment bytes) {
+    if (Blocks.checksum(bytes) != checksums[block]) {
+      return Match.NO;
+    }
+    if (checksums[block] != ZeroBlocks.CHECKSUM) {
+      return Match.YES;
+    }
+    boolean isZero = ZeroBlocks.isZero(bytes);
+    return switch (zeroBlocks.kindOf(block)) {
+      case ZEROS -> isZero ? Match.YES : Match.NO;
+      case DATA -> isZero ? Match.NO : Match.YES;
+      case UNKNOWN -> isZero ? Match.UNPROVEN : Match.YES;
+    };
+  }
+
+  /** Whether a copy that lacks this block would pass its checksum. */
+  boolean hasChecksumOfZeros(int block) {
+    return checksums[block] == ZeroBlocks.CHECKSUM;
+  }
+
   boolean isFresh(int block) {
     return block < fresh.length && fresh[block];
   }
@@ -222,6 +254,7 @@ final class BlockMap {
     BlockMap copy = new BlockMap();
     copy.locations = locations.clone();
     copy.checksums = checksums.clone();
+    copy.zeroBlocks = zeroBlocks;
     copy.fresh = fresh.clone();
     copy.inline = inline.isEmpty() ? inline : new TreeMap<>(inline);
     copy.mayHaveInlineRecord = mayHaveInlineRecord;
@@ -240,6 +273,15 @@ final class BlockMap {
     inline.put(block, bytes);
   }
 
+  /** Records that these bytes of a whole block were written to a segment. */
+  void setStored(int block, long location, MemorySegment bytes) {
+    set(block, location, Blocks.checksum(bytes));
+    if (hasChecksumOfZeros(block)) {
+      boolean isZero = ZeroBlocks.isZero(bytes);
+      zeroBlocks = zeroBlocks.with(block, isZero ? ZeroBlocks.Kind.ZEROS : ZeroBlocks.Kind.DATA);
+    }
+  }
+
   void set(int block, long location, int checksum) {
     if (block >= MAX_BLOCKS) {
       throw new IllegalArgumentException("block " + block + " of an object of at most 1 MiB");
@@ -250,6 +292,7 @@ final class BlockMap {
     }
     locations[block] = location;
     checksums[block] = checksum;
+    zeroBlocks = zeroBlocks.with(block, ZeroBlocks.Kind.UNKNOWN);
     fresh[block] = true;
   }
 
@@ -261,6 +304,7 @@ final class BlockMap {
       }
       locations[block] = HOLE;
       checksums[block] = 0;
+      zeroBlocks = zeroBlocks.with(block, ZeroBlocks.Kind.UNKNOWN);
       fresh[block] = false;
     }
   }
@@ -281,6 +325,7 @@ final class BlockMap {
     if (firstBlock < locations.length) {
       locations = Arrays.copyOf(locations, firstBlock);
       checksums = Arrays.copyOf(checksums, firstBlock);
+      zeroBlocks = zeroBlocks.cut(firstBlock);
       fresh = Arrays.copyOf(fresh, firstBlock);
       if (!inline.isEmpty()) {
         inline.keySet().removeIf(b -> b >= firstBlock);
@@ -380,7 +425,9 @@ final class BlockMap {
       blocks += n;
       i += n;
     }
-    ByteBuffer out = ByteBuffer.allocate((withEpoch ? 7 : 3) + runs * 12 + blocks * 4);
+    ByteBuffer out =
+        ByteBuffer.allocate(
+            (withEpoch ? 7 : 3) + runs * 12 + blocks * 4 + zeroBlocks.encodedBytes());
     if (withEpoch) {
       out.put(FORMAT_WITH_EPOCH).putInt(begunIn);
     } else {
@@ -404,6 +451,7 @@ final class BlockMap {
       }
       i += n;
     }
+    zeroBlocks.encode(out);
     return out.array();
   }
 
@@ -449,7 +497,9 @@ final class BlockMap {
     int epoch = visit(ByteBuffer.wrap(value), (first, n, s, b, checksums) -> blocks[0] = first + n);
     BlockMap map = begin(epoch);
     map.reach(blocks[0]);
-    int ignored = visit(ByteBuffer.wrap(value), map::add);
+    ByteBuffer in = ByteBuffer.wrap(value);
+    int ignored = visit(in, map::add);
+    map.zeroBlocks = ZeroBlocks.decode(in);
     return map;
   }
 

@@ -100,7 +100,7 @@ final class BlockWriter {
       MemorySegment whole = arena.allocate(BLOCK, BLOCK);
       blocks.read(object, map, from / BLOCK, 1, whole);
       whole.asSlice(from % BLOCK, end - from).fill((byte) 0);
-      return !isZero(whole);
+      return !ZeroBlocks.isZero(whole);
     }
   }
 
@@ -187,7 +187,7 @@ final class BlockWriter {
             inlining.removed();
           }
           MemorySegment whole = all.asSlice((long) moved * BLOCK, BLOCK);
-          map.set(block, e.location(k), Blocks.checksum(whole));
+          map.setStored(block, e.location(k), whole);
         }
       }
     }
@@ -234,8 +234,8 @@ final class BlockWriter {
         if (map.isStored(b.first() + k)) {
           maps.replaced(map.location(b.first() + k));
         }
-        int checksum = Blocks.checksum(b.bytes().asSlice((long) k * BLOCK, BLOCK));
-        map.set(b.first() + k, b.extent().location(k), checksum);
+        MemorySegment whole = b.bytes().asSlice((long) k * BLOCK, BLOCK);
+        map.setStored(b.first() + k, b.extent().location(k), whole);
       }
     }
   }
@@ -276,7 +276,7 @@ final class BlockWriter {
     }
     maps.changed(object, map);
     for (int k = 0; k < n; k++) {
-      map.set(first + k, location + k, Blocks.checksum(part.asSlice((long) k * BLOCK, BLOCK)));
+      map.setStored(first + k, location + k, part.asSlice((long) k * BLOCK, BLOCK));
     }
   }
 
@@ -307,7 +307,7 @@ final class BlockWriter {
       try (Arena arena = Arena.ofConfined()) {
         MemorySegment last = arena.allocate(BLOCK, BLOCK);
         blocks.read(object, map, lastBlock, 1, last);
-        if (isZero(last.asSlice(inLast))) {
+        if (ZeroBlocks.isZero(last.asSlice(inLast))) {
           return map;
         }
         setInline(map, lastBlock, last, inLast);
@@ -322,14 +322,5 @@ final class BlockWriter {
       }
     }
     return map;
-  }
-
-  private static boolean isZero(MemorySegment bytes) {
-    for (long i = 0; i < bytes.byteSize(); i++) {
-      if (bytes.get(ValueLayout.JAVA_BYTE, i) != 0) {
-        return false;
-      }
-    }
-    return true;
   }
 }

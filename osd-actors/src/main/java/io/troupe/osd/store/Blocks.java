@@ -103,18 +103,24 @@ record Blocks(ObjectStore store, FileId file) {
     Segment segment = store.segments().of(BlockMap.segmentOf(location));
     int bad = 0;
     String how = "fails its checksum";
+    Optional<BlockRecovery> local = Optional.empty();
     try {
       segment.read(BlockMap.blockOf(location), into);
       bad = firstBad(map, first, into);
       if (bad * (long) BLOCK == into.byteSize()) {
         return Optional.empty();
       }
+      local = Optional.of(beginRecovery(map, first, segment, into));
     } catch (IOException e) {
       how = "cannot be read: " + e.getMessage();
     }
-    Optional<Others> others = takeCopies(map, first, segment, into);
-    if (others.isPresent()) {
-      return Optional.of(new Damage(bad, how, others.get()));
+    BlockRecovery recovery = local.orElseGet(() -> new BlockRecovery(map, first, into));
+    Others others = askCopies(recovery, segment, BlockMap.blockOf(location), into.byteSize());
+    if (!recovery.isDone()) {
+      return Optional.of(new Damage(bad, how, others));
+    }
+    if (!recovery.needsRepair()) {
+      return Optional.empty();
     }
     try {
       segment.mend(BlockMap.blockOf(location), into);
@@ -167,64 +173,58 @@ record Blocks(ObjectStore store, FileId file) {
     }
   }
 
-  /** The first of some blocks that is not what was written; as many as there are where all are. */
-  private static int firstBad(BlockMap map, int first, MemorySegment blocks) {
+  /** The index of the first block that does not verify, or the number of blocks if all do. */
+  private int firstBad(BlockMap map, int first, MemorySegment blocks) {
     int n = (int) (blocks.byteSize() / BLOCK);
-    int k = 0;
-    while (k < n && checksum(blocks.asSlice((long) k * BLOCK, BLOCK)) == map.checksum(first + k)) {
-      k++;
+    for (int k = 0; k < n; k++) {
+      BlockMap.Match match = map.verify(first + k, blocks.asSlice((long) k * BLOCK, BLOCK));
+      // A store without copies forces each block before its index refers to the block.
+      if (match == BlockMap.Match.NO || (match == BlockMap.Match.UNPROVEN && store.hasCopies())) {
+        return k;
+      }
     }
-    return k;
+    return n;
+  }
+
+  /** Starts a recovery with the local copy, which has been read into the given memory. */
+  private static BlockRecovery beginRecovery(
+      BlockMap map, int first, Segment segment, MemorySegment into) throws IOException {
+    int at = BlockMap.blockOf(map.location(first));
+    boolean isComplete = segment.isKnownToHold(at, into.byteSize());
+    if (isComplete) {
+      segment.read(at, into); // the backfill may have completed since the first read
+    }
+    BlockRecovery recovery = new BlockRecovery(map, first, into);
+    recovery.addLocal(isComplete);
+    return recovery;
   }
 
   /**
-   * Puts blocks that lie behind each other right in memory, by what others have of them.
+   * Reads a range from the other members until the recovery has all its blocks.
    *
-   * @param into as they were read here; the bad ones are replaced
-   * @return absent where all are right now
+   * @return the state of the other copies, which matters if blocks are still missing
    */
-  private static Optional<Others> takeCopies(
-      BlockMap map, int first, Segment segment, MemorySegment into) {
+  private static Others askCopies(BlockRecovery recovery, Segment segment, int at, long bytes) {
     Others others = Others.ALL_BAD;
     List<BlockFile.Copy> copies = segment.copies(); // once: members may change meanwhile
-    if (copies.isEmpty()) {
-      return Optional.of(others);
-    }
-    int n = (int) (into.byteSize() / BLOCK);
-    int at = BlockMap.blockOf(map.location(first));
-    try (Arena arena = Arena.ofShared()) { // what others send comes by a thread of its own
-      MemorySegment other = arena.allocate(into.byteSize());
-      for (BlockFile.Copy copy : copies) {
-        try {
-          Segment.readCopy(copy, at, other);
-          if (takeGood(map, first, other, into) == n) {
-            return Optional.empty();
+    if (!copies.isEmpty()) {
+      try (Arena arena = Arena.ofShared()) { // what others send comes by a thread of its own
+        MemorySegment other = arena.allocate(bytes);
+        for (int i = 0; i < copies.size() && !recovery.isDone(); i++) {
+          try {
+            boolean isComplete = Segment.readCopy(copies.get(i), at, other);
+            recovery.addRemote(other, isComplete);
+          } catch (CopyAwayException e) {
+            Others now = e.isGivenUp() ? Others.GIVEN_UP : Others.AWAY;
+            others = now.compareTo(others) > 0 ? now : others;
+          } catch (IOException e) {
+            LOG.debug("segment={} event=copy-bad cause={}", segment.name(), e.getMessage());
           }
-        } catch (CopyAwayException e) {
-          Others now = e.isGivenUp() ? Others.GIVEN_UP : Others.AWAY;
-          others = now.compareTo(others) > 0 ? now : others;
-        } catch (IOException e) {
-          LOG.debug("segment={} event=copy-bad cause={}", segment.name(), e.getMessage());
         }
       }
     }
-    return Optional.of(others);
-  }
-
-  /** Replaces bad blocks by good ones; returns how many are good now. */
-  private static int takeGood(BlockMap map, int first, MemorySegment from, MemorySegment into) {
-    int good = 0;
-    for (int k = 0; k < (int) (into.byteSize() / BLOCK); k++) {
-      MemorySegment here = into.asSlice((long) k * BLOCK, BLOCK);
-      MemorySegment there = from.asSlice((long) k * BLOCK, BLOCK);
-      if (checksum(here) == map.checksum(first + k)) {
-        good++;
-      } else if (checksum(there) == map.checksum(first + k)) {
-        here.copyFrom(there);
-        good++;
-      }
-    }
-    return good;
+    recovery.settleZeros(copies.size());
+    return others;
   }
 
   private void readInline(long object, BlockMap map, int block, MemorySegment into)

@@ -35,7 +35,8 @@ public record Extract(FileObjects owner, long object, int offset, int length, Bl
    * Where all of it lies in segments; to be asked by the owner of the file.
    *
    * @return absent where it begins within a block, is in many places, or something of it is
-   *     nowhere, in the index, or so new that no sync has taken it yet
+   *     nowhere, in the index, or so new that no sync has taken it yet; also where a block has the
+   *     checksum of zeros, since a reader could not tell that a member lacks that block
    */
   public Optional<List<Reference.Run>> places() {
     int end = Math.ceilDiv(offset + length, BLOCK);
@@ -58,7 +59,10 @@ public record Extract(FileObjects owner, long object, int offset, int length, Bl
   }
 
   private boolean isSettled(int block) {
-    return map.isStored(block) && !map.isLost(block) && !map.isFresh(block);
+    return map.isStored(block)
+        && !map.isLost(block)
+        && !map.isFresh(block)
+        && !map.hasChecksumOfZeros(block);
   }
 
   /** What a read of it is answered with, beside the bytes. */

@@ -219,6 +219,11 @@ public final class ObjectStore implements AutoCloseable {
     return uses.sum();
   }
 
+  /** Whether other OSDs have copies of the segments. */
+  boolean hasCopies() {
+    return disk.hasCopies();
+  }
+
   /** Whether this node should have all blocks: others may have what is missing until then. */
   boolean hasAll() {
     return disk.hasAll();

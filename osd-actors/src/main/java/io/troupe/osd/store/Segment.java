@@ -90,8 +90,14 @@ final class Segment implements AutoCloseable {
     return file.copies();
   }
 
-  static void readCopy(BlockFile.Copy copy, int block, MemorySegment into) throws IOException {
-    copy.read(offsetOf(block), into.asByteBuffer());
+  /** See {@link BlockFile.Copy#read}. */
+  static boolean readCopy(BlockFile.Copy copy, int block, MemorySegment into) throws IOException {
+    return copy.read(offsetOf(block), into.asByteBuffer());
+  }
+
+  /** See {@link BlockFile#isKnownToHold}. */
+  boolean isKnownToHold(int block, long bytes) {
+    return file.isKnownToHold(offsetOf(block), bytes);
   }
 
   /** As {@link #read}, but not from the memory of the system. */

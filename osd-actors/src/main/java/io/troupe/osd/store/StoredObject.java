@@ -135,8 +135,26 @@ final class StoredObject {
     return false;
   }
 
+  /** Leaves out unproven zeros, so that they never replace the real block in another copy. */
   private void take(int first, MemorySegment bytes, StoredBlocks.Target target) throws IOException {
-    long location = map.location(first);
-    target.take(BlockMap.segmentOf(location), (long) BlockMap.blockOf(location) * BLOCK, bytes);
+    int count = (int) (bytes.byteSize() / BLOCK);
+    for (int from = 0; from < count; ) {
+      int end = from;
+      while (end < count && !isUnproven(first + end, bytes.asSlice((long) end * BLOCK, BLOCK))) {
+        end++;
+      }
+      if (end > from) {
+        long location = map.location(first + from);
+        target.take(
+            BlockMap.segmentOf(location),
+            (long) BlockMap.blockOf(location) * BLOCK,
+            bytes.asSlice((long) from * BLOCK, (long) (end - from) * BLOCK));
+      }
+      from = end + 1;
+    }
+  }
+
+  private boolean isUnproven(int block, MemorySegment bytes) {
+    return map.hasChecksumOfZeros(block) && map.verify(block, bytes) == BlockMap.Match.UNPROVEN;
   }
 }

@@ -37,6 +37,8 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** Who of a set may get a vote, and who may go, while one after the other has faults. */
@@ -721,6 +723,143 @@ final class SetMembersTest {
     assertThatThrownBy(() -> file.write(0, 0, MemorySegment.ofArray(new byte[BLOCK])))
         .isInstanceOfSatisfying(
             StoreFailure.class, e -> assertThat(e.errno()).isEqualTo(Errno.EBUSY));
+  }
+
+  /** Block 1 is data with the checksum of zeros, and block 2 is zeros. */
+  private static byte[] contentWithChecksumOfZeros() {
+    byte[] bytes = content(0);
+    ChecksumCollisions.collideWithZeros(bytes, 1);
+    Arrays.fill(bytes, 2 * BLOCK, 3 * BLOCK, (byte) 0);
+    return bytes;
+  }
+
+  /** Writes object 0 to three members, and starts a new master on the same disk. */
+  private void writeToAll(byte[] bytes, boolean byOldRelease) throws Exception {
+    put(D, true, true, true, false);
+    FileObjects file = store.open(FILE);
+    file.write(0, 0, MemorySegment.ofArray(bytes));
+    assertThat(file.sync(Durability.SYNC).toCompletableFuture()).isCompleted();
+    file.committed();
+    file.leave();
+    if (byOldRelease) {
+      records.dropZeroBlocks();
+    }
+    serve();
+  }
+
+  private byte[] firstObjectOn(int member) throws IOException {
+    ByteBuffer bytes = ByteBuffer.allocate(OBJECT);
+    disks[member].open(Collections.min(disks[member].list())).read(0, bytes);
+    return bytes.array();
+  }
+
+  private void loseBlock(int member, int block) throws IOException {
+    disks[member].open(Collections.min(disks[member].list())).punch((long) block * BLOCK, BLOCK);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aMasterThatLacksABlockWithTheChecksumOfZerosFetchesIt(boolean byOldRelease)
+      throws Exception {
+    byte[] bytes = contentWithChecksumOfZeros();
+    writeToAll(bytes, byOldRelease);
+    start(A, new SimBlockDisk(9));
+    serve();
+
+    steps(3);
+
+    assertThat(refill.isComplete(node(A))).isTrue();
+    for (int member : List.of(A, D, E)) {
+      assertThat(firstObjectOn(member)).as("member %d", member).isEqualTo(bytes);
+    }
+    assertThat(read(0)).isEqualTo(bytes);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aCheckRestoresABlockWithTheChecksumOfZerosFromItsLastCopy(boolean byOldRelease)
+      throws Exception {
+    byte[] bytes = contentWithChecksumOfZeros();
+    writeToAll(bytes, byOldRelease);
+    steps(3);
+    loseBlock(A, 1);
+    loseBlock(E, 1);
+
+    var unused = new FileCheck(store, FILE).from(0);
+
+    for (int member : List.of(A, D, E)) {
+      assertThat(firstObjectOn(member)).as("member %d", member).isEqualTo(bytes);
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aBlockWithTheChecksumOfZerosIsBusyWhileItsOnlyCopyIsAway(boolean byOldRelease)
+      throws Exception {
+    byte[] bytes = contentWithChecksumOfZeros();
+    writeToAll(bytes, byOldRelease);
+    loseBlock(A, 1);
+    loseBlock(E, 1);
+    put(D, true, false, true, false);
+
+    steps(3);
+
+    assertThat(refill.isComplete(node(A))).isFalse();
+    assertThatThrownBy(() -> read(0))
+        .isInstanceOfSatisfying(
+            StoreFailure.class, e -> assertThat(e.errno()).isEqualTo(Errno.EBUSY));
+    put(D, true, true, true, false);
+    assertThat(read(0)).isEqualTo(bytes);
+  }
+
+  @Test
+  void newZeroBlocksAreReadWithoutAnyOtherMember() throws Exception {
+    writeToAll(new byte[OBJECT], false);
+    put(D, true, false, true, false);
+    put(E, true, false, true, false);
+
+    assertThat(read(0)).containsOnly(0);
+  }
+
+  @Test
+  void oldZeroBlocksAreReadFromACompleteCopyWhileAMemberIsAway() throws Exception {
+    writeToAll(new byte[OBJECT], true);
+    steps(3);
+    put(D, true, false, true, false);
+
+    assertThat(read(0)).containsOnly(0);
+    assertThat(store.mended()).isZero();
+
+    start(A, new SimBlockDisk(9));
+    serve();
+    steps(3);
+
+    assertThat(refill.isComplete(node(A))).isTrue();
+    assertThat(read(0)).containsOnly(0);
+  }
+
+  @Test
+  void aCheckNeverOverwritesABlockThatMatchesItsChecksum() throws Exception {
+    writeToAll(contentWithChecksumOfZeros(), false);
+    steps(3);
+    byte[] other = content(1);
+    ChecksumCollisions.collideWithZeros(other, 1);
+    disks[A]
+        .open(Collections.min(disks[A].list()))
+        .write(BLOCK, ByteBuffer.wrap(other, BLOCK, BLOCK));
+
+    var unused = new FileCheck(store, FILE).from(0);
+
+    assertThat(firstObjectOn(E)).isEqualTo(contentWithChecksumOfZeros());
+  }
+
+  @Test
+  void readersAreNotReferredToBlocksWithTheChecksumOfZeros() throws Exception {
+    writeToAll(contentWithChecksumOfZeros(), false);
+    Content content = store.open(FILE).content();
+
+    assertThat(content.locate(0, 0, BLOCK).places()).isPresent();
+    assertThat(content.locate(0, 0, 2 * BLOCK).places()).isEmpty();
   }
 
   /** To the disks of the others. */

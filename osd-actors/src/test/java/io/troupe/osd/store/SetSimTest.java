@@ -251,8 +251,10 @@ class SetSimTest {
           (segment, offset, right) -> {
             for (Map.Entry<Integer, SimBlockDisk> copy : durable.entrySet()) {
               ByteBuffer is = ByteBuffer.allocate((int) right.byteSize());
-              copy.getValue().open(segment).read(offset, is);
-              if (is.flip().mismatch(right.asByteBuffer()) >= 0) {
+              if (copy.getValue().list().contains(segment)) { // zeros need no segment
+                copy.getValue().open(segment).read(offset, is);
+              }
+              if (is.clear().mismatch(right.asByteBuffer()) >= 0) {
                 throw new AssertionError(copy.getKey() + " lacks blocks of segment " + segment);
               }
             }
@@ -591,6 +593,7 @@ class SetSimTest {
       int n = isLarge ? 9 : 1 + random.nextInt(Math.min(6, OBJECT / BLOCK - first));
       byte[] bytes = new byte[n * BLOCK];
       new SplittableRandom(random.nextLong()).nextBytes(bytes); // many times as fast
+      addBlocksWithChecksumOfZeros(bytes);
       mayBeLate = random.nextInt(3) == 0;
       boolean mayBeRefused = full == master;
       try {
@@ -608,6 +611,18 @@ class SetSimTest {
       }
       for (int k = 0; k < n; k++) {
         block(f, object, first + k).add(Arrays.copyOfRange(bytes, k * BLOCK, (k + 1) * BLOCK));
+      }
+    }
+
+    /** A member that lacks one of these passes the checksum all the same. */
+    private void addBlocksWithChecksumOfZeros(byte[] bytes) {
+      for (int b = 0; b < bytes.length / BLOCK; b++) {
+        int dice = bytes[b * BLOCK] & 31;
+        if (dice == 0) {
+          Arrays.fill(bytes, b * BLOCK, (b + 1) * BLOCK, (byte) 0);
+        } else if (dice < 3) {
+          ChecksumCollisions.collideWithZeros(bytes, b);
+        }
       }
     }
 

@@ -9,6 +9,7 @@ import io.troupe.lsm.StoreException;
 import io.troupe.lsm.Versioned;
 import io.troupe.lsm.WriteBatch;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -302,6 +303,19 @@ final class SimRecords implements Records {
   /** As if a repair had given it up. */
   synchronized void forget(String table, FileId file, long object) {
     applySynced(new WriteBatch().delete(index(table), ObjectKeys.object(file, object)));
+  }
+
+  /** Rewrites all block maps as release 0.2 does, which drops their {@link ZeroBlocks}. */
+  synchronized void dropZeroBlocks() {
+    WriteBatch batch = new WriteBatch();
+    table("osd.object")
+        .forEach(
+            (key, v) -> {
+              ByteBuffer record = ByteBuffer.wrap(v.value());
+              BlockMap.visitStored(record, (location, blocks) -> {});
+              batch.put(index("osd.object"), key, Arrays.copyOf(v.value(), record.position()));
+            });
+    applySynced(batch);
   }
 
   /** Changes a byte of an object's inline blocks. */
