@@ -98,7 +98,8 @@ public final class Flush {
 
   /** A regular file that this client did not have open. */
   public OpenInode opened(FileId file, FileDescription d) {
-    return new OpenInode(file, d, leftovers, mrc::syncsLater, rules);
+    return new OpenInode(
+        file, d, leftovers, mrc::syncsLater, () -> mrc.aloneSince(file.inode()), rules);
   }
 
   public CompletionStage<Result<Done>> of(OpenInode open, Flushing how) {

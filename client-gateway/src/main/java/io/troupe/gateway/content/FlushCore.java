@@ -17,6 +17,7 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,11 +62,29 @@ final class FlushCore {
   private record Question(
       Optional<Unsynced> mine, boolean soon, Map<FileId, Leftovers.Left> left, long until) {}
 
+  /**
+   * The state of the file when a durable flush began.
+   *
+   * @param aloneSince see {@link io.troupe.gateway.delegation.Holder#aloneSince}
+   */
+  private record SyncPoint(long aloneSince, int truncateEpoch, long sizeBytes) {
+    static final SyncPoint NONE = new SyncPoint(0, 0, 0);
+
+    /** Whether no other client can have written to the file between the two points. */
+    boolean continues(SyncPoint earlier) {
+      return aloneSince != 0 && aloneSince == earlier.aloneSince;
+    }
+  }
+
   private final FileId file;
   private final KnownContent content;
   private final Leftovers leftovers;
   private final BooleanSupplier syncsLater;
+  private final LongSupplier aloneSince;
   private final Rules rules;
+
+  /** Of the last durable flush that succeeded. */
+  private SyncPoint lastSync = SyncPoint.NONE;
 
   /** The first one is under way. */
   private final Deque<Turn> turns = new ArrayDeque<>(1);
@@ -73,6 +92,7 @@ final class FlushCore {
   // Of the flush under way:
   private final Map<OsdId, Question> asked = new HashMap<>(0);
   private KnownContent.@Nullable Report report;
+  private SyncPoint thisSync = SyncPoint.NONE;
 
   /** The MRC is asked what it has on its disk, and may have to be told again then. */
   private boolean asksMrc;
@@ -88,17 +108,20 @@ final class FlushCore {
    *
    * @param leftovers of closes of this client
    * @param syncsLater whether closes do not wait for disks now
+   * @param aloneSince see {@link io.troupe.gateway.delegation.Holder#aloneSince}
    */
   FlushCore(
       FileId file,
       KnownContent content,
       Leftovers leftovers,
       BooleanSupplier syncsLater,
+      LongSupplier aloneSince,
       Rules rules) {
     this.file = file;
     this.content = content;
     this.leftovers = leftovers;
     this.syncsLater = syncsLater;
+    this.aloneSince = aloneSince;
     this.rules = rules;
   }
 
@@ -164,36 +187,41 @@ final class FlushCore {
   }
 
   private void ask(Flushing how, List<FlushStep> steps) {
-    boolean forOthers = asksForOthers(how);
     if (how.syncsBytes()) {
-      boolean soon = !forOthers && syncsLater.getAsBoolean();
+      boolean soon = !how.isDurable() && syncsLater.getAsBoolean();
       content.takeUnsynced().forEach((osd, mine) -> ask(osd, Optional.of(mine), soon, steps));
     }
-    if (forOthers) {
+    if (how.isDurable()) {
+      thisSync =
+          new SyncPoint(aloneSince.getAsLong(), content.truncateEpoch(), content.sizeBytes());
       askOthers(steps);
+    }
+    if (how == Flushing.DATASYNC && isSizeDurable()) {
+      return; // the next periodic report carries the modification time
     }
     if (content.hasReport()) {
       report(how, steps);
-    } else if (forOthers) {
+    } else if (how.isDurable()) {
       // What was reported before may not be on the MRC's disk yet, or may have gone with it.
       asksMrc = true;
       ask(new FlushStep.SyncMetadata(), steps);
     }
   }
 
-  /**
-   * Anybody may have written to the file and closed it, and left that to its OSDs, by a durability
-   * of which this client has not heard: all of them are asked. How far it reaches the MRC may know
-   * better.
-   */
-  private static boolean asksForOthers(Flushing how) {
-    return how == Flushing.FSYNC;
+  private boolean isSizeDurable() {
+    return thisSync.continues(lastSync) && thisSync.equals(lastSync);
   }
 
+  /**
+   * Another client may have written to the file and closed it without waiting for the disks, so
+   * every OSD with data is asked to sync. A client that has been the sole writer since its last
+   * sync asks only the OSDs on which its own closes left unsynced data.
+   */
   private void askOthers(List<FlushStep> steps) {
     if (rules.keep(Rules.Rule.SYNC_FOR_OTHERS)) {
+      boolean isSoleWriter = thisSync.continues(lastSync);
       for (OsdId osd : content.osdsWithContent()) {
-        if (!asked.containsKey(osd)) {
+        if (!asked.containsKey(osd) && !(isSoleWriter && leftovers.of(file, osd).isEmpty())) {
           ask(osd, Optional.empty(), false, steps);
         }
       }
@@ -208,7 +236,7 @@ final class FlushCore {
 
   private void report(Flushing how, List<FlushStep> steps) {
     report = content.takeReport();
-    ask(new FlushStep.Report(report, how == Flushing.FSYNC), steps);
+    ask(new FlushStep.Report(report, how.isDurable()), steps);
   }
 
   private void ask(FlushStep question, List<FlushStep> steps) {
@@ -322,7 +350,7 @@ final class FlushCore {
   /** Of the MRC, which has all on its disk that it knew when it was asked. */
   synchronized List<FlushStep> metadataSynced(Result<Done> answer) {
     List<FlushStep> steps = new ArrayList<>(3);
-    if (answer instanceof Result.Ok<Done>) {
+    if (answer instanceof Result.Ok<Done> && !isSizeDurable()) {
       ask(new FlushStep.GetAttributes(), steps);
     } else {
       asksMrc = false;
@@ -358,7 +386,7 @@ final class FlushCore {
 
   /** All have answered: whether others are to be asked, or it has ended. */
   private boolean goesOn(Turn.Flush flush, List<FlushStep> steps) {
-    if (asksForOthers(flush.how())) {
+    if (flush.how().isDurable()) {
       if (outcome instanceof Result.Ok<Done>) {
         askOthers(steps); // the MRC may have told that the file reaches further
         if (unanswered > 0) {
@@ -368,6 +396,7 @@ final class FlushCore {
       if (leftovers.takeLoss(file) && rules.keep(Rules.Rule.REMEMBER_WHAT_IS_LEFT)) {
         lost("an OSD", steps);
       }
+      lastSync = outcome instanceof Result.Ok<Done> ? thisSync : SyncPoint.NONE;
     }
     for (Consumer<Result<Done>> waiting : flush.waiting()) {
       steps.add(new FlushStep.Answer(waiting, outcome));

@@ -6,11 +6,18 @@ public enum Flushing {
   REPORT,
   /** And its bytes are durable. What close waits for. */
   CLOSE,
-  /** And so is its metadata, whatever the MRC waits for by itself. */
+  /** And so are its size and the data that other clients have closed: fdatasync(2). */
+  DATASYNC,
+  /** And so is all its metadata, whatever the MRC waits for by itself. */
   FSYNC;
 
   boolean syncsBytes() {
     return this != REPORT;
+  }
+
+  /** Whether the flush waits for stable storage, whatever the durability of the volume is. */
+  boolean isDurable() {
+    return compareTo(DATASYNC) >= 0;
   }
 
   /** Whether who wants this gets it from that. */

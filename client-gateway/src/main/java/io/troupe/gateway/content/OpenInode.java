@@ -6,6 +6,7 @@ import io.troupe.gateway.succession.Succession;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /** A file that this client has open, by however many handles. Thread-safe. */
@@ -30,11 +31,12 @@ public final class OpenInode {
       FileDescription d,
       Leftovers leftovers,
       BooleanSupplier syncsLater,
+      LongSupplier aloneSince,
       Rules rules) {
     this.file = file;
     this.voucher = new HeldVoucher(file.inode());
     this.content = new KnownContent(d, rules);
-    this.flushes = new FlushCore(file, content, leftovers, syncsLater, rules);
+    this.flushes = new FlushCore(file, content, leftovers, syncsLater, aloneSince, rules);
   }
 
   public FileId file() {

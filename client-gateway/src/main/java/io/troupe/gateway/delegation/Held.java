@@ -32,7 +32,8 @@ final class Held {
     /** When these were entered. */
     long stamp;
 
-    boolean isAlone;
+    /** The stamp at which this client became the sole writer of the file; 0 while it is not. */
+    long aloneSince;
 
     /** Its changes may be deferred. */
     boolean isClaimed;

@@ -78,7 +78,7 @@ final class HeldCache {
   }
 
   private static void shared(Held.Inode inode) {
-    inode.isAlone = false;
+    inode.aloneSince = 0;
     inode.isClaimed = false;
   }
 
@@ -131,8 +131,14 @@ final class HeldCache {
             .isPresent();
   }
 
-  boolean writesAlone(long inode) {
-    return held.inode(inode).filter(i -> i.isAlone).isPresent();
+  long aloneSince(long inode) {
+    return held.inode(inode).map(i -> i.aloneSince).orElse(0L);
+  }
+
+  private void becomesSoleWriter(Held.Inode file) {
+    if (file.aloneSince == 0) {
+      file.aloneSince = stamps.next();
+    }
   }
 
   // ---- changes that are deferred
@@ -186,7 +192,9 @@ final class HeldCache {
     if (change.change() instanceof Deferred.Make made) {
       Held.Inode inode = born(change.attributes());
       inode.isClaimed = true;
-      inode.isAlone = made.xlocs().isPresent();
+      if (made.xlocs().isPresent()) {
+        becomesSoleWriter(inode);
+      }
       inode.missingXattrs = Held.ACLS;
     }
   }
@@ -424,6 +432,6 @@ final class HeldCache {
                 change.wantsAlone
                     && isGiven(change.partition, file, change.stamp)
                     && !stamps.isRecalledSince(file, change.stamp))
-        .ifPresent(file -> held.enter(file).isAlone = true);
+        .ifPresent(file -> becomesSoleWriter(held.enter(file)));
   }
 }

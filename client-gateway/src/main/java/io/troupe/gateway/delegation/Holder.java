@@ -134,8 +134,19 @@ public final class Holder implements Delegations {
 
   /** Whether whoever looks at the file has this client asked first how far it has written. */
   public boolean writesAlone(long inode) {
+    return aloneSince(inode) != 0;
+  }
+
+  /**
+   * Identifies the period in which this client has been the sole writer of a file. While the number
+   * stays the same, no other client has opened the file or reported a write to it.
+   *
+   * @return 0 if this client is not the sole writer now
+   */
+  public long aloneSince(long inode) {
     synchronized (cache) {
-      return cache.writesAlone(inode) && leftNanos(inode) > 0;
+      long since = cache.aloneSince(inode);
+      return since != 0 && leftNanos(inode) > 0 ? since : 0;
     }
   }
 

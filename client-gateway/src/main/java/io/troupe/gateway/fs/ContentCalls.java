@@ -200,11 +200,11 @@ record ContentCalls(
         : flush.of(open, Flushing.CLOSE).thenApply(r -> files.withLosses(handle, r, false));
   }
 
-  CompletionStage<Result<Done>> fsync(long handle) {
+  CompletionStage<Result<Done>> fsync(long handle, Flushing how) {
     OpenInode open = files.ofHandle(handle);
     return open == null
         ? badHandle(handle)
-        : flush.of(open, Flushing.FSYNC).thenApply(r -> files.withLosses(handle, r, true));
+        : flush.of(open, how).thenApply(r -> files.withLosses(handle, r, true));
   }
 
   /**

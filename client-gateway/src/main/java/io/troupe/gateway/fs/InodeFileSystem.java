@@ -157,6 +157,11 @@ public interface InodeFileSystem {
   /** The file's content and metadata are durable, with all that was done before. */
   CompletionStage<Result<Done>> fsync(long handle);
 
+  /** The file's data and size are durable; its times and other attributes may not be. */
+  default CompletionStage<Result<Done>> fdatasync(long handle) {
+    return fsync(handle);
+  }
+
   /** What was acknowledged of a directory's entries is durable. */
   CompletionStage<Result<Done>> fsyncDirectory(long inode);
 

@@ -31,6 +31,7 @@ import io.troupe.gateway.backlog.HeldReads;
 import io.troupe.gateway.content.FileContent;
 import io.troupe.gateway.content.FileSpace;
 import io.troupe.gateway.content.Flush;
+import io.troupe.gateway.content.Flushing;
 import io.troupe.gateway.content.KeptMemory;
 import io.troupe.gateway.content.OpenInode;
 import io.troupe.gateway.content.Rewrites;
@@ -630,7 +631,12 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> fsync(long handle) {
-    return calls.fsync(handle).thenApply(backlogs::synced);
+    return calls.fsync(handle, Flushing.FSYNC).thenApply(backlogs::synced);
+  }
+
+  @Override
+  public CompletionStage<Result<Done>> fdatasync(long handle) {
+    return calls.fsync(handle, Flushing.DATASYNC).thenApply(backlogs::synced);
   }
 
   @Override

@@ -213,6 +213,11 @@ public final class Mrc {
                     : CompletableFuture.completedFuture(answer));
   }
 
+  /** See {@link Holder#aloneSince}; 0 for a client without delegations. */
+  public long aloneSince(long inode) {
+    return holder.get().map(h -> h.aloneSince(inode)).orElse(0L);
+  }
+
   /** Whether reads may show how it was a while ago. */
   public boolean isRelaxed() {
     return relaxed.isPresent();

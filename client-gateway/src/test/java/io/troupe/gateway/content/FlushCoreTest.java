@@ -37,13 +37,15 @@ final class FlushCoreTest {
               Optional.empty()),
           Rules.ALL);
   private boolean isInterval;
+  private long aloneSince;
   private FlushCore core = core(false);
   private final List<String> answers = new ArrayList<>();
 
   private FlushCore core(boolean syncsLater) {
     FileId file = new FileId(new VolumeId(new UUID(0, 1)), 9);
     isInterval = syncsLater;
-    return new FlushCore(file, content, new Leftovers(), () -> isInterval, Rules.ALL);
+    return new FlushCore(
+        file, content, new Leftovers(), () -> isInterval, () -> aloneSince, Rules.ALL);
   }
 
   private List<FlushStep> flush(String who, Flushing how) {
@@ -164,6 +166,81 @@ final class FlushCoreTest {
     core.attributes(told(4096)); // another client's, which its OSD is asked for now
 
     assertThat(core.reportBeside()).singleElement().isInstanceOf(FlushStep.Report.class);
+  }
+
+  private void syncAsSoleWriter(int sizeBytes) {
+    aloneSince = 1;
+    grow(sizeBytes);
+    flush("first", Flushing.DATASYNC);
+    core.synced(OSD, Result.ok(new Synced(5, 1)));
+    carryOut(core.reported(told(sizeBytes)));
+  }
+
+  @Test
+  void anFdatasyncOfAnOverwriteAsksOnlyTheOsd() {
+    syncAsSoleWriter(100);
+    grow(50);
+
+    assertThat(flush("second", Flushing.DATASYNC)).containsExactly(new FlushStep.Sync(OSD, false));
+    carryOut(core.synced(OSD, Result.ok(new Synced(5, 1))));
+
+    assertThat(answers).containsExactly("first", "second");
+    assertThat(content.hasReport()).isTrue();
+  }
+
+  @Test
+  void anFdatasyncMakesANewSizeDurable() {
+    syncAsSoleWriter(100);
+    grow(200);
+
+    assertThat(flush("second", Flushing.DATASYNC))
+        .containsExactly(
+            new FlushStep.Sync(OSD, false),
+            new FlushStep.Report(
+                new KnownContent.Report(0, 200, content.overlay(told(0).orThrow()).mtime(), false),
+                true));
+  }
+
+  @Test
+  void anFdatasyncMakesASizeDurableThatWasOnlyReported() {
+    syncAsSoleWriter(100);
+    grow(200);
+    flush("report", Flushing.REPORT);
+    core.reported(told(200));
+
+    assertThat(flush("second", Flushing.DATASYNC)).contains(new FlushStep.SyncMetadata());
+  }
+
+  @Test
+  void aSoleWriterWithoutNewWritesAsksNobodyForAnFdatasyncAndTheMrcOnceForAnFsync() {
+    syncAsSoleWriter(100);
+
+    carryOut(flush("fdatasync", Flushing.DATASYNC));
+    assertThat(flush("fsync", Flushing.FSYNC)).containsExactly(new FlushStep.SyncMetadata());
+    carryOut(core.metadataSynced(OK));
+
+    assertThat(answers).containsExactly("first", "fdatasync", "fsync");
+  }
+
+  @Test
+  void anFdatasyncCoversOtherClientsAfterARecall() {
+    syncAsSoleWriter(100);
+    aloneSince = 2;
+
+    assertThat(flush("second", Flushing.DATASYNC))
+        .containsExactly(new FlushStep.Sync(OSD, false), new FlushStep.SyncMetadata());
+  }
+
+  @Test
+  void anFdatasyncOfASoleWriterCoversItsOwnClose() {
+    isInterval = true;
+    syncAsSoleWriter(100);
+    grow(50);
+    flush("close", Flushing.CLOSE);
+    core.synced(OSD, Result.ok(new Synced(5, 1)));
+    core.reported(told(100));
+
+    assertThat(flush("second", Flushing.DATASYNC)).containsExactly(new FlushStep.Sync(OSD, false));
   }
 
   @Test

@@ -79,6 +79,7 @@ final class RewritesTest {
             Optional.empty()),
         new Leftovers(),
         () -> false,
+        () -> 0,
         Rules.ALL);
   }
 

@@ -13,6 +13,11 @@ final class Fsync implements Operation {
 
   @Override
   public void handle(Request r) {
-    r.answer(session.fs().fsync(HandleIn.handle(r.memory(), r.body())), Replies.DONE);
+    long handle = HandleIn.handle(r.memory(), r.body());
+    r.answer(
+        HandleIn.isDataSync(r.memory(), r.body())
+            ? session.fs().fdatasync(handle)
+            : session.fs().fsync(handle),
+        Replies.DONE);
   }
 }

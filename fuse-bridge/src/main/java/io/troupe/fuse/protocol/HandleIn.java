@@ -4,15 +4,22 @@ import java.lang.foreign.MemorySegment;
 
 /**
  * RELEASE, FLUSH and FSYNC begin with the handle. FLUSH tells whose locks go, {@code
- * fuse_flush_in}; the rest is about fdatasync, which costs the same as fsync here.
+ * fuse_flush_in}. FSYNC has flags, {@code fuse_fsync_in}.
  *
  * <pre>
- *   0        8         16
- *   | handle | padding | lock owner |
+ *   0        8             12        16
+ *   | handle | fsync flags | padding | lock owner |
  * </pre>
  */
 public final class HandleIn {
+  private static final int FUSE_FSYNC_FDATASYNC = 1;
+
   private HandleIn() {}
+
+  /** Whether an FSYNC request comes from fdatasync(2). */
+  public static boolean isDataSync(MemorySegment s, long at) {
+    return (Fields.u32(s, at + 8) & FUSE_FSYNC_FDATASYNC) != 0;
+  }
 
   public static long handle(MemorySegment s, long at) {
     return Fields.u64(s, at);
