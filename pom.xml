@@ -18,6 +18,7 @@
   </licenses>
 
   <modules>
+    <module>lint</module>
     <module>testkit</module>
     <module>actors</module>
     <module>lsm-journal/engine</module>
@@ -79,6 +80,10 @@
     <!-- Tests are short: the second compiler takes more than it gives. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
     <test.classes.at.once>4</test.classes.at.once>
+    <!-- The profiles long and full change these. -->
+    <test.tags>!long</test.tags>
+    <test.timeout.seconds>3600</test.timeout.seconds>
+    <troupe.test.full>false</troupe.test.full>
   </properties>
 
   <dependencyManagement>
@@ -390,6 +395,7 @@
           <version>3.4.0</version>
           <executions>
             <execution>
+              <id>sources</id>
               <goals>
                 <goal>jar-no-fork</goal>
               </goals>
@@ -412,7 +418,8 @@
           <version>3.4.2</version>
           <executions>
             <execution>
-              <!-- For simulation and system-tests, which run what takes long of them. -->
+              <!-- For simulation and system-tests, which run the slow tests of other modules. -->
+              <id>test-jar</id>
               <goals>
                 <goal>test-jar</goal>
               </goals>
@@ -461,43 +468,15 @@
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
             <compilerArgs>
-              <!-- Not "processing" (annotations that no processor claims) nor "classfile" and "path" (other people's jars, empty folders). -->
-              <arg>-Xlint:all,-processing,-classfile,-path,-serial,-this-escape</arg>
-              <arg>-Werror</arg>
-              <arg>-XDcompilePolicy=simple</arg>
-              <arg>--should-stop=ifError=FLOW</arg>
-              <arg>-XDaddTypeAnnotationsToSymbol=true</arg>
-              <arg>-Xplugin:ErrorProne -XepDisableWarningsInGeneratedCode -Xep:MissingSummary:OFF -Xep:ArrayRecordComponent:OFF -Xep:NullAway:ERROR -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=org.junit.jupiter.api.io.TempDir</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-              <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-              <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-              <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
-              <arg>-J--sun-misc-unsafe-memory-access=allow</arg>
+              <!-- The module lint has the warnings and checkers. -->
+              <arg>-proc:none</arg>
               <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J-XX:+UseSerialGC</arg>
-              <!-- The first of our 22 compilers leaves its classes for the others: each starts two seconds sooner. -->
+              <!-- The first compiler archives its classes, so that the others start sooner. -->
               <arg>-J-XX:+AutoCreateSharedArchive</arg>
               <arg>-J-XX:SharedArchiveFile=${maven.multiModuleProjectDirectory}/.mvn/javac.jsa</arg>
               <arg>-J-Xlog:disable</arg>
             </compilerArgs>
-            <annotationProcessorPaths>
-              <path>
-                <groupId>com.google.errorprone</groupId>
-                <artifactId>error_prone_core</artifactId>
-                <version>${errorprone.version}</version>
-              </path>
-              <path>
-                <groupId>com.uber.nullaway</groupId>
-                <artifactId>nullaway</artifactId>
-                <version>${nullaway.version}</version>
-              </path>
-            </annotationProcessorPaths>
           </configuration>
         </plugin>
         <plugin>
@@ -506,9 +485,10 @@
           <version>3.5.4</version>
           <configuration>
             <argLine>${jvm.flags} ${test.jit} -Xmx1g -XX:+UseSerialGC</argLine>
+            <groups>${test.tags}</groups>
             <trimStackTrace>false</trimStackTrace>
             <!-- Against what hangs for ever: a busy machine takes three times as long as another one. -->
-            <forkedProcessTimeoutInSeconds>2400</forkedProcessTimeoutInSeconds>
+            <forkedProcessTimeoutInSeconds>${test.timeout.seconds}</forkedProcessTimeoutInSeconds>
             <!-- By itself: on a busy machine some wait too long. Maven lists it as a flake. -->
             <rerunFailingTestsCount>1</rerunFailingTestsCount>
             <excludes>
@@ -532,6 +512,7 @@
               <jqwik.database>${project.build.directory}/jqwik.database</jqwik.database>
               <!-- For the processes that tests start. -->
               <troupe.test.jvm>${jvm.flags}</troupe.test.jvm>
+              <troupe.test.full>${troupe.test.full}</troupe.test.full>
             </systemPropertyVariables>
           </configuration>
         </plugin>
@@ -561,6 +542,81 @@
   </build>
 
   <profiles>
+    <profile>
+      <!-- For bin/troupe and bin/bench: builds the product, without tests or their libraries. -->
+      <id>quick</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-resources-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-testResources</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-compiler-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-testCompile</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-test</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-jar-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>test-jar</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-source-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>sources</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Only the tests marked @LongTest. The modules that have some undo skipTests. -->
+      <id>long</id>
+      <properties>
+        <test.tags>long</test.tags>
+        <skipTests>true</skipTests>
+      </properties>
+    </profile>
+    <profile>
+      <!-- All tests, at their full lengths and with all seeds. -->
+      <id>full</id>
+      <properties>
+        <test.tags>any() | none()</test.tags>
+        <test.timeout.seconds>10800</test.timeout.seconds>
+        <troupe.test.full>true</troupe.test.full>
+      </properties>
+    </profile>
     <profile>
       <!-- What a release has besides the jars. -->
       <id>dist</id>

@@ -28,6 +28,7 @@ final class LauncherTest {
         printf '#!/bin/sh\\nprintf "%%s\\\\n" "$@"\\n' >jdk/bin/java
         printf '#!/bin/sh\\nmkdir -p node/target && : >node/target/troupe-node-1-all.jar\\n' >tools/mvn
         chmod +x bin/troupe jdk/bin/java tools/mvn
+        touch pom.xml
         touch -d '2026-01-02' lib/troupe-node-1-all.jar
         """);
   }
@@ -40,12 +41,16 @@ final class LauncherTest {
             + " bin/troupe status");
   }
 
-  private void train(String status) {
+  /** A trainer that reports its priority, and then waits until the test writes to a FIFO. */
+  private void installTrainer() {
     Shell.run(
         dir,
-        "printf '#!/bin/sh\\necho trained\\nexit "
-            + status
-            + "\\n' >bin/train; chmod +x bin/train");
+        """
+        rm lib/*.jar
+        mkfifo release
+        printf '#!/bin/sh\\nnice >>trainings\\ntimeout 60 cat release\\n' >bin/train
+        chmod +x bin/train
+        """);
   }
 
   @Test
@@ -90,27 +95,46 @@ final class LauncherTest {
   }
 
   @Test
-  void trainsOnceAfterItHasBuilt() {
-    Shell.run(dir, "rm lib/*.jar");
-    train("0");
+  void trainsOnceAtLowPriorityWithoutDelayingTheCommand() {
+    installTrainer();
 
-    assertThat(start("")).contains("\ntrained\n", "\nstatus\n");
-    assertThat(start("")).doesNotContain("trained").contains("\nstatus\n");
-  }
+    assertThat(start("")).contains("training the JVM", "\nstatus\n");
+    assertThat(start("")).doesNotContain("training the JVM").contains("\nstatus\n");
 
-  @Test
-  void startsThoughItCouldNotTrain() {
-    Shell.run(dir, "rm lib/*.jar");
-    train("1");
-
-    assertThat(start("")).contains("\ntrained\n", "\nstatus\n");
+    Shell.run(dir, "echo >release");
+    assertThat(dir.resolve("trainings")).hasContent("19");
   }
 
   @Test
   void doesNotTrainWhereThatIsNotWanted() {
-    Shell.run(dir, "rm lib/*.jar");
-    train("0");
+    installTrainer();
 
-    assertThat(start("TROUPE_CACHE=no")).doesNotContain("trained").contains("\nstatus\n");
+    assertThat(start("TROUPE_CACHE=no")).doesNotContain("training the JVM").contains("\nstatus\n");
+  }
+
+  @Test
+  void commandsThatStartTogetherShareOneBuild() {
+    Shell.run(dir, "rm lib/*.jar; echo 'echo \"$*\" >>builds' >>tools/mvn");
+
+    Shell.run(
+        dir,
+        """
+        export PATH="$PWD/tools:$PATH" TROUPE_JAVA_HOME="$PWD/jdk" TROUPE_CACHE=no
+        for i in 1 2 3 4; do bin/troupe status & done; wait
+        """);
+
+    assertThat(dir.resolve("builds")).content().hasLineCount(1).contains("-Pquick");
+  }
+
+  @Test
+  void reportsAFailedBuild() {
+    Shell.run(dir, "rm lib/*.jar; printf '#!/bin/sh\\necho no compiler; exit 1' >tools/mvn");
+
+    Shell.Outcome outcome =
+        Shell.attempt(
+            dir, "PATH=\"$PWD/tools:$PATH\" TROUPE_JAVA_HOME=\"$PWD/jdk\" bin/troupe status");
+
+    assertThat(outcome.status()).isOne();
+    assertThat(outcome.output()).endsWith("the build failed:\nno compiler\n");
   }
 }

@@ -1,5 +1,0 @@
-/** That engines do what the works expect of them. */
-@NullMarked
-package io.troupe.bench.engines;
-
-import org.jspecify.annotations.NullMarked;
