@@ -62,9 +62,21 @@
           <systemPropertyVariables>
             <!-- The one that people get. -->
             <troupe.test.jar>${project.basedir}/../node/target/troupe-node-${project.version}-all.jar</troupe.test.jar>
+            <troupe.test.summary>true</troupe.test.summary>
           </systemPropertyVariables>
         </configuration>
       </plugin>
     </plugins>
   </build>
+
+  <profiles>
+    <profile>
+      <id>long</id>
+      <properties>
+        <skipTests>false</skipTests>
+        <!-- Long tests spend more of their time waiting for leases and grace periods. -->
+        <test.classes.at.once>4</test.classes.at.once>
+      </properties>
+    </profile>
+  </profiles>
 </project>

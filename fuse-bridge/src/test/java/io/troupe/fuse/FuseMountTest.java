@@ -11,6 +11,8 @@ import io.troupe.fuse.mount.MountException;
 import io.troupe.fuse.mount.MountInfo;
 import io.troupe.fuse.mount.MountPoint;
 import io.troupe.gateway.fs.VolumeStatistics;
+import io.troupe.testkit.Prerequisite;
+import io.troupe.testkit.Requires;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -36,6 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** How a mount begins, ends and fails. */
 @Timeout(60)
+@Requires({Prerequisite.FUSE_DEVICE, Prerequisite.FUSERMOUNT})
 class FuseMountTest {
   @TempDir Path parent;
 
@@ -45,7 +48,6 @@ class FuseMountTest {
 
   @BeforeEach
   void makeDirectory() throws IOException {
-    FuseDevice.assumeThere();
     directory = Files.createDirectory(parent.resolve("mount point"));
   }
 

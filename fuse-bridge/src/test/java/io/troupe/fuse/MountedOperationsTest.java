@@ -2,10 +2,11 @@ package io.troupe.fuse;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.troupe.fuse.memory.MemoryFileSystem;
 import io.troupe.fuse.memory.ServeMemory;
+import io.troupe.testkit.Prerequisite;
+import io.troupe.testkit.Requires;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
@@ -48,6 +49,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ParameterizedClass
 @ValueSource(booleans = {false, true})
 @Timeout(60)
+@Requires({Prerequisite.FUSE_DEVICE, Prerequisite.FUSERMOUNT, Prerequisite.PYTHON})
 class MountedOperationsTest {
   @TempDir static Path directory;
 
@@ -64,7 +66,6 @@ class MountedOperationsTest {
 
   @BeforeParameterizedClassInvocation
   static void mount(boolean completesOnOtherThreads) throws IOException {
-    FuseDevice.assumeThere();
     fs = completesOnOtherThreads ? MemoryFileSystem.on(completions) : MemoryFileSystem.inline();
     mounts.add(FuseMount.mount(fs, directory, ServeMemory.settings("test", "")));
   }
@@ -373,8 +374,8 @@ class MountedOperationsTest {
   }
 
   @Test
+  @Requires(Prerequisite.ROOT)
   void whoeverMayNotKeepPrivilegesTakesThemAwayByWriting() {
-    assumeTrue("root".equals(System.getProperty("user.name")));
     Shell.run(d, "chmod 777 . && touch s && chown 1234:1234 s && chmod 6777 s");
     String asUser = "setpriv --reuid 1234 --regid 1234 --clear-groups ";
 

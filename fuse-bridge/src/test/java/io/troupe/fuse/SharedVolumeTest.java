@@ -7,6 +7,8 @@ import io.troupe.actors.fs.Name;
 import io.troupe.fuse.memory.MemoryFileSystem;
 import io.troupe.fuse.memory.ServeMemory;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.Prerequisite;
+import io.troupe.testkit.Requires;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -30,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * after it was closed elsewhere reads what was written there.
  */
 @Timeout(60)
+@Requires({Prerequisite.FUSE_DEVICE, Prerequisite.FUSERMOUNT})
 class SharedVolumeTest {
   private static final String LONG_CACHES = "attribute-timeout = 1h\nentry-timeout = 1h\n";
 
@@ -43,7 +46,6 @@ class SharedVolumeTest {
 
   @BeforeEach
   void mount() throws IOException {
-    FuseDevice.assumeThere();
     first = Optional.of(FuseMount.mount(fs, here, ServeMemory.settings("v", LONG_CACHES)));
     second =
         Optional.of(FuseMount.mount(calls.fs(), there, ServeMemory.settings("v", LONG_CACHES)));

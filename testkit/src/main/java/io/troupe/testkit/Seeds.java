@@ -8,8 +8,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Runs a simulation once for each of many seeds, on two threads. {@code -Dseed=N} runs that seed
- * alone, {@code -Dseeds=N} another number of them; a failure says which seed repeats it.
+ * Runs a simulation once for each of many seeds, on two threads. By default it runs a sample that
+ * depends on the commit, and with {@code -Pfull} all seeds. {@code -Dseed=N} runs that seed alone,
+ * and {@code -Dseeds=N} the seeds 1 to N. A failure says which seed repeats it.
  */
 public final class Seeds {
   private static final int THREADS = 2;
@@ -23,19 +24,33 @@ public final class Seeds {
   private Seeds() {}
 
   /**
-   * Runs seeds 1 to {@code count}, and stops at the first that fails.
+   * Runs the seeds 1 to {@code count}, or a sample of them, and stops at the first that fails.
    *
+   * @return the number of seeds that were run
    * @throws AssertionError with the seed that failed, and its failure as the cause
    */
-  public static void each(long count, Run run) {
-    Long only = Long.getLong("seed");
-    long first = only == null ? 1 : only;
-    long last = only == null ? Long.getLong("seeds", count) : only;
-    firstFailure(first, last, run)
+  public static long each(long count, Run run) {
+    SeedRange seeds = selected(count);
+    firstFailure(seeds.first(), seeds.last(), run)
         .ifPresent(
             f -> {
               throw f;
             });
+    return seeds.size();
+  }
+
+  private static SeedRange selected(long count) {
+    Long only = Long.getLong("seed");
+    if (only != null) {
+      return new SeedRange(only, only);
+    }
+    Long requested = Long.getLong("seeds");
+    if (requested != null) {
+      return new SeedRange(1, requested);
+    }
+    return TestLength.isFull()
+        ? new SeedRange(1, count)
+        : SeedRange.sample(count, Checkout.FINGERPRINT);
   }
 
   /**

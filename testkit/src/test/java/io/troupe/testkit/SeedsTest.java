@@ -13,14 +13,15 @@ class SeedsTest {
   void runsEachSeedOnce() {
     Set<Long> seen = new ConcurrentSkipListSet<>();
 
-    Seeds.each(100, seed -> assertThat(seen.add(seed)).isTrue());
+    long count = Seeds.each(20, seed -> assertThat(seen.add(seed)).isTrue());
 
-    assertThat(seen).hasSize(100).contains(1L, 100L);
+    assertThat(seen).hasSize(20).contains(1L, 20L);
+    assertThat(count).isEqualTo(20);
   }
 
   @Test
   void tellsWhichSeedFailed() {
-    assertThatThrownBy(() -> Seeds.each(50, seed -> assertThat(seed).isNotEqualTo(17)))
+    assertThatThrownBy(() -> Seeds.each(20, seed -> assertThat(seed).isNotEqualTo(17)))
         .isInstanceOf(AssertionError.class)
         .hasMessageContaining("-Dseed=17 repeats this");
   }

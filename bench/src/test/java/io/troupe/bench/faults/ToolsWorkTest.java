@@ -1,9 +1,10 @@
 package io.troupe.bench.faults;
 
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.troupe.bench.report.WrongResult;
+import io.troupe.testkit.Prerequisite;
+import io.troupe.testkit.Requires;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -17,13 +18,9 @@ final class ToolsWorkTest {
 
   @TempDir Path dir;
 
-  private static void needs(String tool) {
-    assumeTrue(Files.exists(Path.of("/usr/bin", tool)), tool + " is not installed");
-  }
-
   @Test
+  @Requires(Prerequisite.SQLITE)
   void aDatabaseThatHasLostARowIsFound() throws Exception {
-    needs("sqlite3");
     SqliteWork work =
         SqliteWork.start(List.of(dir.resolve("sqlite")), Duration.ofMillis(1)).getFirst();
     work.awaitProgress(SECONDS);
@@ -43,8 +40,8 @@ final class ToolsWorkTest {
   }
 
   @Test
+  @Requires(Prerequisite.GIT)
   void aRepositoryThatHasLostItsLastCommitIsFound() throws Exception {
-    needs("git");
     GitWork work = GitWork.start(List.of(dir.resolve("git")), Duration.ofMillis(1));
     work.awaitProgress(SECONDS);
     work.stop();

@@ -4,19 +4,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.fuse.transport.DeviceChannel;
+import io.troupe.testkit.Prerequisite;
+import io.troupe.testkit.Requires;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
 import java.util.Set;
-import org.junit.jupiter.api.Assumptions;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /** The way of users that are not root; the program mounts for root too. */
 @Timeout(30)
+@Requires({Prerequisite.FUSE_DEVICE, Prerequisite.FUSERMOUNT})
 class HelperMounterTest {
   private static final MountOptions OPTIONS =
       new MountOptions(
@@ -27,15 +27,6 @@ class HelperMounterTest {
   @TempDir Path directory;
 
   private final HelperMounter mounter = new HelperMounter();
-
-  @BeforeEach
-  void assumeThere() {
-    Assumptions.assumeTrue(
-        Files.exists(Path.of("/dev/fuse")), "/dev/fuse is missing: nothing can be mounted here");
-    Assumptions.assumeTrue(
-        Files.exists(Path.of("/usr/bin/fusermount3")) || Files.exists(Path.of("/bin/fusermount3")),
-        "fusermount3 is not installed");
-  }
 
   @Test
   void handsTheDescriptorOver() throws IOException {

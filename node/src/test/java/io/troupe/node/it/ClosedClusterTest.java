@@ -13,6 +13,7 @@ import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.keys.Authority;
 import io.troupe.node.keys.TestKeys;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -25,7 +26,6 @@ import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Keys as operators and strangers meet them, with real processes. */
@@ -89,7 +89,7 @@ final class ClosedClusterTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+  @LongTest
   void saysOnBothSidesWhyItRefuses() throws IOException {
     try (ClosedCluster cluster = new ClosedCluster(dir)) {
       TroupeProcess head = cluster.startHead("is running", TLS);
@@ -136,7 +136,7 @@ final class ClosedClusterTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+  @LongTest
   void keysRenewThemselvesAlsoWithoutTheFirstNode() throws Exception {
     String all = " -Dtroupe.directory.replicas=3 -Dtroupe.tls.lifetime=60s";
     try (ClosedCluster cluster = new ClosedCluster(dir)) {

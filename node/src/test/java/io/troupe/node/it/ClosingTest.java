@@ -3,6 +3,7 @@ package io.troupe.node.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,13 +12,12 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A cluster without keys is closed node by node, as docs/keys.md says, while a mount works. */
 @RequiresMount
 @Timeout(1200)
-@EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+@LongTest
 final class ClosingTest {
   @TempDir Path dir;
 

@@ -3,6 +3,9 @@ package io.troupe.node.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
+import io.troupe.testkit.Prerequisite;
+import io.troupe.testkit.Requires;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -13,11 +16,11 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** One process a role: dir and mrc, three OSDs, a gateway that mounts. */
 @RequiresMount
+@LongTest
 final class ClusterTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
@@ -47,9 +50,8 @@ final class ClusterTest {
     return p;
   }
 
-  /** Others let each of them die alone, too; all in a row only with the switch. */
   @Test
-  @EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+  @Requires(Prerequisite.ATTR)
   void survivesTheDeathOfEachProcess() throws IOException {
     int port = FreePort.find();
     String seed = "127.0.0.1:" + port;

@@ -2,6 +2,9 @@ package io.troupe.node.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.testkit.Prerequisite;
+import io.troupe.testkit.Requires;
+import io.troupe.testkit.TestLength;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -29,7 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Execution(ExecutionMode.SAME_THREAD)
 final class CoherentMountsTest {
-  private static final int PAIRS = Integer.getInteger("pairs", 60);
+  private static final int PAIRS = Integer.getInteger("pairs", TestLength.of(12, 60));
 
   private final List<Path> mounts = new ArrayList<>();
   private Optional<SharedVolume> volume = Optional.empty();
@@ -78,6 +81,7 @@ final class CoherentMountsTest {
   }
 
   @Test
+  @Requires(Prerequisite.ACL)
   void whoIsLetInByAListIsLetInAndKeptOutAtOnce() throws IOException {
     List<Path> in = directory("acl");
     String reads =
@@ -108,23 +112,30 @@ final class CoherentMountsTest {
   }
 
   @Test
+  @Requires(Prerequisite.SQLITE)
   void sqliteCountsOverFourMounts() throws IOException {
     List<Path> in = directory("sqlite");
     Shell.run(in.getFirst(), "sqlite3 db 'create table t(n integer primary key, x)'");
     String insert =
         "begin immediate; insert into t select coalesce(max(n), 0) + 1, randomblob(3000) from t; commit;";
 
+    int each = TestLength.of(6, 25);
+
     atOnce(
-        in, i -> "yes '%s' | head -25 | sqlite3 -bail -cmd '.timeout 100000' db".formatted(insert));
+        in,
+        i ->
+            "yes '%s' | head -%d | sqlite3 -bail -cmd '.timeout 100000' db"
+                .formatted(insert, each));
 
     assertThat(
             Shell.run(
                 in.getLast(),
                 "sqlite3 db 'pragma integrity_check; select count(*), max(n) from t'"))
-        .isEqualTo("ok\n100|100\n");
+        .isEqualTo("ok\n%1$d|%1$d\n".formatted(in.size() * each));
   }
 
   @Test
+  @Requires(Prerequisite.SQLITE)
   void sqliteWithItsLogCountsInOneMount() throws IOException {
     List<Path> in = directory("wal");
     Path one = in.get(1);
@@ -141,20 +152,23 @@ final class CoherentMountsTest {
   }
 
   @Test
+  @Requires(Prerequisite.GIT)
   void gitIsReadInOneMountWhileAnotherCommits() throws IOException {
     List<Path> in = directory("git");
     String commit = "git add . && git -c user.name=t -c user.email=t@example.org commit -qm n";
+    int commits = TestLength.of(4, 12);
     Shell.run(in.getFirst(), "git init -q . && echo 0 >n && " + commit);
 
     atOnce(
         in.subList(1, 3),
         i ->
             i == 0
-                ? "for n in $(seq 12); do echo $n >n; %s; test $(git -C %s show HEAD:n) = $n; done"
-                    .formatted(commit, in.get(3))
+                ? "for n in $(seq %d); do echo $n >n; %s; test $(git -C %s show HEAD:n) = $n; done"
+                    .formatted(commits, commit, in.get(3))
                 : "for n in $(seq 20); do git log -p >/dev/null; done");
 
-    assertThat(Shell.run(in.getLast(), "git fsck && git rev-list --count HEAD")).isEqualTo("13\n");
+    assertThat(Shell.run(in.getLast(), "git fsck && git rev-list --count HEAD"))
+        .isEqualTo((commits + 1) + "\n");
   }
 
   @Test

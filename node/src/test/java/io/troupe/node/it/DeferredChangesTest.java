@@ -7,6 +7,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.troupe.actors.errors.Done;
 import io.troupe.fuse.estate.Server;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.Prerequisite;
+import io.troupe.testkit.Requires;
+import io.troupe.testkit.TestLength;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -98,7 +101,7 @@ final class DeferredChangesTest {
   @Test
   void itAnswersAsALocalDiskDoesAndTheMrcComesToTheSame() throws IOException {
     String exact = "ino,mode,nlink,uid,gid,size,lastModifiedTime,ctime";
-    for (int round = 0; round < 8; round++) {
+    for (int round = 0; round < TestLength.of(3, 8); round++) {
       Path local = outside.resolve("same" + round);
       Path here = mount.resolve("same" + round);
       for (Path in : List.of(local, here)) {
@@ -116,6 +119,7 @@ final class DeferredChangesTest {
   }
 
   @Test
+  @Requires(Prerequisite.ATTR)
   void theNextProcessGoesOnWithWhatNoMrcHas() throws IOException {
     assumeTrue(
         Shell.attempt(mount, "getfattr -n user." + Server.ATTRIBUTE + " .").status() == 0,
@@ -151,6 +155,7 @@ final class DeferredChangesTest {
   }
 
   @Test
+  @Requires(Prerequisite.ATTR)
   void noChangeIsLostOrMadeTwiceWhenItsProcessIsKilledInTheMiddle() throws IOException {
     assumeTrue(
         Shell.attempt(mount, "getfattr -n user." + Server.ATTRIBUTE + " .").status() == 0,
@@ -188,6 +193,7 @@ final class DeferredChangesTest {
   }
 
   @Test
+  @Requires(Prerequisite.ACL)
   void theRootKeepsOutWhomItsListKeepsOut() {
     String looks = "cd %s && setpriv --reuid 1234 --regid 1234 --clear-groups ls".formatted(mount);
     assertThat(Shell.attempt(outside, looks).status()).isZero();

@@ -2,6 +2,7 @@ package io.troupe.node.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -17,16 +18,14 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Three processes that are everything but gateway, of which each is killed in its turn, the one
- * that began the cluster first, while an application works in a mount. {@code FaultsTest} in {@code
- * bench} does so always, as root; this one only with {@code -Dtroupe.test.long=true}.
+ * that began the cluster first, while an application works in a mount.
  */
 @RequiresMount
-@EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+@LongTest
 final class DirectoryDeathTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int NODES = 3;

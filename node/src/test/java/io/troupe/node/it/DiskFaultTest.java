@@ -3,6 +3,7 @@ package io.troupe.node.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Disks that lie, and disks that are full. */
 @RequiresMount
+@LongTest
 final class DiskFaultTest {
   @TempDir Path dir;
   private Path mount = Path.of("");

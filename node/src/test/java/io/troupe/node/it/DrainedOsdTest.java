@@ -7,6 +7,7 @@ import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.Configuration;
+import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -20,15 +21,13 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * An OSD is emptied while applications write to the sets that it is in, and to files that it has
- * alone, and is missed by none. Only with {@code -Dtroupe.test.long=true}; that files leave an OSD
- * that drains is always tried.
+ * alone, and is missed by none.
  */
-@EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+@LongTest
 final class DrainedOsdTest {
   @TempDir Path dir;
   private final List<TroupeProcess> running = new CopyOnWriteArrayList<>();

@@ -7,6 +7,7 @@ import io.troupe.actors.errors.FsException;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.runtime.NodeRuntime;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,6 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the directory and the volumes served.
  */
 @RequiresMount
+@LongTest
 final class FullDiskTest {
   /** Less than the stores' reserve on a disk of this size, and enough for what they need. */
   private static final long LEFT_BYTES = 18 << 20;

@@ -7,20 +7,20 @@ import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * An OSD that comes later brings a set, which gets files, and whose master counts them when a copy
- * is missing. Only with {@code -Dtroupe.test.long=true}: the directory waits a minute.
+ * is missing.
  */
-@EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+@LongTest
 final class GrownClusterTest {
   private static final Duration LIMIT = Duration.ofMinutes(2);
 

@@ -3,7 +3,6 @@ package io.troupe.node.it;
 import static io.troupe.node.it.RawGuest.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.troupe.actors.access.Rights;
 import io.troupe.actors.errors.Errno;
@@ -14,6 +13,9 @@ import io.troupe.actors.volume.AttributeChange;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
+import io.troupe.testkit.Prerequisite;
+import io.troupe.testkit.Requires;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -26,7 +28,6 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
@@ -35,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @RequiresMount
 @Timeout(900)
-@EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+@LongTest
 final class GuestsInTroubleTest {
   private static final long MIB = 1 << 20;
 
@@ -136,13 +137,13 @@ final class GuestsInTroubleTest {
   }
 
   @Test
+  @Requires(Prerequisite.FAKETIME)
   void anOsdWhoseClockIsAnHourOffServesNoGuest() throws IOException {
     Optional<Path> faketime =
         Stream.of("x86_64", "aarch64")
             .map(cpu -> Path.of("/usr/lib/" + cpu + "-linux-gnu/faketime/libfaketimeMT.so.1"))
             .filter(Files::exists)
             .findAny();
-    assumeTrue(faketime.isPresent(), "libfaketime is not installed");
     try (Teams teams = new Teams(dir)) {
       Path key = teams.key("team", "--volume home:/a");
       teams.osd.terminate();

@@ -22,6 +22,8 @@ import io.troupe.actors.stream.Reference;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.sharding.ClusterNode;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.Prerequisite;
+import io.troupe.testkit.Requires;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.charset.StandardCharsets;
@@ -62,6 +64,7 @@ final class GuestsTest {
   }
 
   @Test
+  @Requires(Prerequisite.ACL)
   void aMountShowsItsDirectoryToItsUsers() {
     assertThat(Shell.run(mount, "cat hello")).isEqualTo(Teams.HELLO);
     assertThat(

@@ -9,6 +9,7 @@ import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.login.TestProvider;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -18,12 +19,11 @@ import java.util.Random;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A login from the operator's word to the end of its key, with real processes. */
 @Timeout(600)
-@EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+@LongTest
 final class LoginTest {
   private static final Duration LIMIT = Duration.ofMinutes(2);
 

@@ -2,6 +2,7 @@ package io.troupe.node.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
@@ -11,15 +12,13 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * One of three nodes that keep the directory is lost for good and replaced from the command line;
- * then all die, and a majority with the new one goes on. Six processes: only with {@code
- * -Dtroupe.test.long=true}.
+ * then all die, and a majority with the new one goes on.
  */
-@EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+@LongTest
 final class LostDirectoryNodeTest {
   private static final int NODES = 4;
 

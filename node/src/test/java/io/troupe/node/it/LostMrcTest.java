@@ -14,6 +14,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.Configuration;
+import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -29,15 +30,13 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A volume whose metadata were on one MRC is kept by three, loses the first for good, and gets
- * another in its place. Five processes, one after the other: only with {@code
- * -Dtroupe.test.long=true}.
+ * another in its place.
  */
-@EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+@LongTest
 final class LostMrcTest {
   private static final int DIRECTORIES = 30;
   private static final Duration LIMIT = Duration.ofMinutes(3);

@@ -3,6 +3,7 @@ package io.troupe.node.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,16 +14,14 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * A volume whose metadata are on three MRCs, each a process of its own, of which one after the
- * other is killed while an application works in the mount. {@code FaultsTest} in {@code bench} does
- * so always, as root; this one only with {@code -Dtroupe.test.long=true}.
+ * other is killed while an application works in the mount.
  */
 @RequiresMount
-@EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+@LongTest
 final class MasterDeathTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int MRCS = 3;

@@ -10,6 +10,7 @@ import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.gateway.client.TroupeWatch;
 import io.troupe.gateway.watch.FileChange;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,6 +34,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @RequiresMount
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Execution(ExecutionMode.SAME_THREAD)
+@LongTest
 final class MountCallsTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 

@@ -9,6 +9,7 @@ import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -21,13 +22,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Files that have one copy get three while an application writes and syncs them all the time; then
  * an OSD is killed, and later they have one copy again.
  */
+@LongTest
 final class MovedFileTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int MIB = 1 << 20;
@@ -70,7 +71,6 @@ final class MovedFileTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
   void anOsdThatIsKilledInTheMiddleGoesOnWhenItIsBack() throws Exception {
     try (ContentCluster cluster = new ContentCluster(dir)) {
       TroupeProcess from = cluster.osd(1);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Another OSD serves content while an application writes to it, since the one that did is stopped,
  * and since it is back and has less to do than the others. Nothing of that is a failure.
  */
+@LongTest
 final class MovedSetsTest {
   private static final Duration LIMIT = Duration.ofMinutes(2);
 

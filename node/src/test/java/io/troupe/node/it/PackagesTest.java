@@ -3,6 +3,10 @@ package io.troupe.node.it;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
+import io.troupe.testkit.Prerequisite;
+import io.troupe.testkit.Requires;
+import io.troupe.testkit.TestLength;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,10 +20,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The packages of the jar that a build has left: made, installed below a directory of their own and
- * used. With {@code -Dtroupe.test.long=true} they have a Java runtime, which takes half a minute to
- * make, and no other is to be found.
+ * used. With {@code -Pfull} they have a Java runtime, which takes half a minute to make, and no
+ * other is to be found.
  */
 @RequiresMount
+@Requires(Prerequisite.DPKG)
+@LongTest
 final class PackagesTest {
   /** Left by an earlier {@code mvn package}; whoever does not name it tests no packages. */
   private static final String JAR = System.getProperty("troupe.test.jar", "");
@@ -37,16 +43,13 @@ final class PackagesTest {
         Path.of("."),
         "%s TROUPE_CACHE=no %s src/dist/package '%s' '%s'"
             .formatted(
-                JDK,
-                Boolean.getBoolean("troupe.test.long") ? "" : "TROUPE_RUNTIME=no",
-                JAR,
-                dir.resolve("packages")));
+                JDK, TestLength.isFull() ? "" : "TROUPE_RUNTIME=no", JAR, dir.resolve("packages")));
   }
 
   /** Of whoever uses the packages. */
   private String environment() {
     return "env -i PATH=/usr/sbin:/usr/bin:/sbin:/bin XDG_CONFIG_HOME=%s %s"
-        .formatted(dir.resolve("config"), Boolean.getBoolean("troupe.test.long") ? "" : JDK + " ");
+        .formatted(dir.resolve("config"), TestLength.isFull() ? "" : JDK + " ");
   }
 
   @AfterEach

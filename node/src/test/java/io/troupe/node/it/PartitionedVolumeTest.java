@@ -2,6 +2,7 @@ package io.troupe.node.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -20,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A volume whose directories are spread over partitions is one tree, also after a kill. */
 @RequiresMount
+@LongTest
 final class PartitionedVolumeTest {
   private static final Duration LIMIT = Duration.ofMinutes(2);
   private static final int DIRECTORIES = 8;

@@ -3,6 +3,7 @@ package io.troupe.node.it;
 import static io.troupe.node.it.OwnProjects.block;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -16,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
  * dependency that its page names. Needs the modules' jars, which {@code mvn verify} has made by the
  * time of this test.
  */
+@LongTest
 final class ReadmeExampleTest {
   private static final String CLIENT = "README.md";
   private static final String ENGINE = "lsm-journal/README.md";

@@ -13,6 +13,7 @@ import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.node.runtime.NodeRuntime;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,15 +23,11 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * A striped volume of a version that knew no copies gets them by one command, while in use. Only
- * with {@code -Dtroupe.test.long=true}.
- */
+/** A striped volume of a version that knew no copies gets them by one command, while in use. */
 @RequiresMount
-@EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+@LongTest
 final class ReleasedCopiesTest {
   private static final int WIDTH = 3;
 

@@ -13,6 +13,7 @@ import io.troupe.lsm.tool.Repair;
 import io.troupe.lsm.tool.RepairReport;
 import io.troupe.node.runtime.NodeRuntime;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -24,14 +25,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * One of three nodes was repaired, with losses. Takes most of a minute: only with {@code
- * -Dtroupe.test.long=true}.
- */
-@EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
+/** One of three nodes was repaired, with losses. */
+@LongTest
 final class RepairedMemberTest {
   private static final Duration LIMIT = Duration.ofMinutes(3);
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.RandomAccessFile;
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Bytes change on the disks of three OSDs that have the same content, on each other ones, and one
  * of them ends, while two clients read by turns from all of them.
  */
+@LongTest
 final class RottenCopyTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int OSDS = 3;

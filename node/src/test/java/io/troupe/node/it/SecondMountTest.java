@@ -9,6 +9,7 @@ import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.Configuration;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -35,6 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** One volume, mounted by the cluster's own process and by another one from outside. */
 @RequiresMount
+@LongTest
 final class SecondMountTest {
   private static final int LINES = 300;
 

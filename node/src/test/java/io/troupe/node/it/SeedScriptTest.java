@@ -2,6 +2,7 @@ package io.troupe.node.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.testkit.LongTest;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -10,11 +11,11 @@ import java.util.concurrent.FutureTask;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Scripts that know nothing of keys, and start all their nodes at once with {@code --seed}. */
 @Timeout(600)
+@LongTest
 final class SeedScriptTest {
   private static final String PATIENT = " -Dtroupe.node.join-timeout=3m";
 
@@ -43,7 +44,6 @@ final class SeedScriptTest {
   }
 
   @Test
-  @EnabledIfSystemProperty(named = "troupe.test.long", matches = "true")
   void nodesThatNameEachOtherBeginAnOpenOneAndSaySo() throws Exception {
     List<Integer> ports = List.of(FreePort.find(), FreePort.find(), FreePort.find());
     String all =

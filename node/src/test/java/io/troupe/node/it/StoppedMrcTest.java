@@ -8,6 +8,7 @@ import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.Configuration;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** An MRC stands still for longer than its clients wait, with their requests on the way to it. */
+@LongTest
 final class StoppedMrcTest {
   @TempDir Path dir;
 

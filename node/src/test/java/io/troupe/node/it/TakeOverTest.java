@@ -7,6 +7,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.troupe.fuse.estate.Server;
 import io.troupe.node.cli.TroupeCommand;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.Prerequisite;
+import io.troupe.testkit.Requires;
+import io.troupe.testkit.TestLength;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -37,8 +40,9 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @RequiresMount
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Execution(ExecutionMode.SAME_THREAD)
+@Requires({Prerequisite.ATTR, Prerequisite.FIO, Prerequisite.GIT, Prerequisite.SQLITE})
 final class TakeOverTest {
-  private static final int KILLS = Integer.getInteger("kills", 2);
+  private static final int KILLS = Integer.getInteger("kills", TestLength.of(1, 2));
   private static final Duration LIMIT = Duration.ofSeconds(60);
 
   /** Each is repeated, with {@code $n} counting, and may never fail. */

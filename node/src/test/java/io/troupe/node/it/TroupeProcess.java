@@ -25,7 +25,8 @@ import java.util.stream.Stream;
 
 /**
  * A real {@code troupe} process with its output at hand: of the jar that the build has left, where
- * {@code -Dtroupe.test.jar} names it, else of the classes under test. Close ends it.
+ * {@code -Dtroupe.test.jar} names it, else of the classes under test. Close ends it. Short
+ * subcommands run as an {@link InJvmCommand}.
  */
 final class TroupeProcess implements AutoCloseable {
   private static final long READY_SECONDS = 180;
@@ -56,22 +57,24 @@ final class TroupeProcess implements AutoCloseable {
    *     time
    */
   static TroupeProcess start(String readyMark, List<String> args) throws IOException {
-    if (JAR.isEmpty()) {
-      return start(Optional.empty(), readyMark, args);
+    if (InJvmCommand.canRun(args)) {
+      return run(readyMark, args, () -> InJvmCommand.start(args));
     }
-    return run(readyMark, command(List.of(TrainedJvm.OPTION, "-Xlog:aot=off,cds=off"), JAR, args));
+    return run(readyMark, command(args));
   }
 
   /**
-   * The same, always of classes.
+   * Starts the node of another build, or else the one under test.
    *
    * @param build classes that take the place of those under test
    */
   static TroupeProcess start(Optional<Path> build, String readyMark, List<String> args)
       throws IOException {
-    String classes = System.getProperty("java.class.path");
-    String all = build.map(b -> b + File.pathSeparator + classes).orElse(classes);
-    return run(readyMark, command(List.of(), all, args));
+    if (build.isEmpty()) {
+      return start(readyMark, args);
+    }
+    String classes = build.get() + File.pathSeparator + System.getProperty("java.class.path");
+    return run(readyMark, command(List.of(), classes, args));
   }
 
   /** The same with more in its environment, as {@code NAME=value}. */
@@ -79,8 +82,14 @@ final class TroupeProcess implements AutoCloseable {
       throws IOException {
     List<String> command = new ArrayList<>(List.of("env"));
     command.addAll(environment);
-    command.addAll(command(List.of(), System.getProperty("java.class.path"), args));
+    command.addAll(command(args));
     return run(readyMark, command);
+  }
+
+  private static List<String> command(List<String> args) {
+    return JAR.isEmpty()
+        ? command(List.of(), System.getProperty("java.class.path"), args)
+        : command(List.of(TrainedJvm.OPTION, "-Xlog:aot=off,cds=off"), JAR, args);
   }
 
   private static List<String> command(List<String> options, String classPath, List<String> args) {
@@ -152,12 +161,21 @@ final class TroupeProcess implements AutoCloseable {
     return run(readyMark, List.of(command.split(" ", -1)));
   }
 
-  /** Again where a verb has found no node: it waits for ten seconds, too few on a busy machine. */
   private static TroupeProcess run(String readyMark, List<String> command) throws IOException {
+    return run(readyMark, command, new ProcessBuilder(command).redirectErrorStream(true)::start);
+  }
+
+  @FunctionalInterface
+  private interface Launcher {
+    Process start() throws IOException;
+  }
+
+  /** Retries a subcommand that found no node: its ten seconds are too few on a busy machine. */
+  private static TroupeProcess run(String readyMark, List<String> command, Launcher launcher)
+      throws IOException {
     long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(READY_SECONDS);
     while (true) {
-      Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-      TroupeProcess p = new TroupeProcess(process, readyMark);
+      TroupeProcess p = new TroupeProcess(launcher.start(), readyMark);
       try {
         p.ready.get(READY_SECONDS, TimeUnit.SECONDS);
         return p;

@@ -2,6 +2,8 @@ package io.troupe.node.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.testkit.Prerequisite;
+import io.troupe.testkit.Requires;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -124,6 +126,7 @@ final class UpTest {
   }
 
   @Test
+  @Requires({Prerequisite.GIT, Prerequisite.SQLITE})
   void isAFileSystemToGitAndSqlite() throws IOException {
     try (TroupeProcess p = up()) {
       Shell.run(

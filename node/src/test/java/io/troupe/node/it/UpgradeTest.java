@@ -3,7 +3,6 @@ package io.troupe.node.it;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
@@ -12,6 +11,7 @@ import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.Configuration;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -32,8 +32,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A cluster is given a newer version node by node, while a program of the old one works with it.
- * From the last node to the first only with {@code -Dtroupe.test.long=true}.
  */
+@LongTest
 final class UpgradeTest {
   private static final int NODES = 3;
   private static final Duration LIMIT = Duration.ofMinutes(2);
@@ -153,7 +153,6 @@ final class UpgradeTest {
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void nodeByNodeWhileItIsUsed(boolean fromTheFirst) {
-    assumeTrue(fromTheFirst || Boolean.getBoolean("troupe.test.long"));
     List<CompletableFuture<TroupeProcess>> founders = new ArrayList<>();
     for (int i = 0; i < NODES; i++) {
       founders.add(node(Optional.empty(), i));

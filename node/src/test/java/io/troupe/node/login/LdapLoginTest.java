@@ -3,6 +3,8 @@ package io.troupe.node.login;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.troupe.testkit.Prerequisite;
+import io.troupe.testkit.Requires;
 import java.io.IOException;
 import java.net.ServerSocket;
 import java.nio.file.Files;
@@ -19,6 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+@Requires(Prerequisite.SLAPD)
 final class LdapLoginTest {
   private static final String WRONG = "the name or the password is wrong";
   private static final String CANNOT = "cannot check logins now";

@@ -1,7 +1,5 @@
 package io.troupe.node.login;
 
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
-
 import io.troupe.actors.security.Pem;
 import io.troupe.testkit.Eventually;
 import java.io.IOException;
@@ -99,11 +97,7 @@ final class Slapd implements AutoCloseable {
         .formatted(name, place, uid);
   }
 
-  /** Skips the test where there is none. */
   Slapd(Path dir, OtherAuthority authority) throws Exception {
-    assumeTrue(
-        Files.isExecutable(PROGRAM) && Files.exists(Path.of("/etc/ldap/schema/nis.schema")),
-        "needs Debian's package slapd");
     Files.writeString(dir.resolve("server.pem"), Pem.of(authority.server()));
     String config =
         Files.writeString(dir.resolve("slapd.conf"), CONFIG.replace("DIR", dir.toString()))

@@ -10,6 +10,7 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
+import io.troupe.testkit.TestLength;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -23,13 +24,11 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Large files are cut and deleted in steps of bounded size, whatever they have. {@code
- * -Dtroupe.test.long=true} makes them as large as they are called, for which a heap of 160 MiB
- * suffices.
+ * Large files are cut and deleted in steps of bounded size, whatever they have. {@code -Pfull}
+ * makes them as large as they are called, for which a heap of 160 MiB suffices.
  */
 @Isolated("it measures the heap")
 final class LargeFileTest {
-  private static final boolean LONG = Boolean.getBoolean("troupe.test.long");
   private static final int BLOCK = 4096;
   private static final int MIB = 1 << 20;
   private static final long MOST_BYTES = 128L << 20;
@@ -48,7 +47,7 @@ final class LargeFileTest {
     private final int step;
 
     Shape(int objects, int fewer, int objectBytes, int step) {
-      this.objects = LONG ? objects : fewer;
+      this.objects = TestLength.of(fewer, objects);
       this.objectBytes = objectBytes;
       this.step = step;
     }
@@ -58,7 +57,7 @@ final class LargeFileTest {
     }
 
     int writtenAtOnce() {
-      return step == 1 && LONG ? objectBytes : BLOCK;
+      return step == 1 && TestLength.isFull() ? objectBytes : BLOCK;
     }
 
     ReplicaLocation location() {
@@ -76,7 +75,7 @@ final class LargeFileTest {
 
   private static long commit(FileObjects f, CompletionStage<Void> commit) throws Exception {
     commit.toCompletableFuture().get();
-    long held = LONG ? 0 : used(); // while the commit holds all that it needs
+    long held = TestLength.isFull() ? 0 : used(); // while the commit holds all that it needs
     f.committed();
     return held;
   }

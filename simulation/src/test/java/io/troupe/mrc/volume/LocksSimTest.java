@@ -16,15 +16,16 @@ final class LocksSimTest {
   @Test
   void nobodyHasALockThatSomebodyElseHas() {
     AtomicLong given = new AtomicLong();
-    Seeds.each(
-        SEEDS,
-        seed -> {
-          LocksSim sim = new LocksSim(seed, EnumSet.allOf(SharedLocks.Rule.class));
-          sim.run();
-          given.addAndGet(sim.given);
-        });
+    long seeds =
+        Seeds.each(
+            SEEDS,
+            seed -> {
+              LocksSim sim = new LocksSim(seed, EnumSet.allOf(SharedLocks.Rule.class));
+              sim.run();
+              given.addAndGet(sim.given);
+            });
     System.out.printf("%,d locks were given%n", given.get());
-    assertThat(given.get()).isGreaterThan(SEEDS);
+    assertThat(given.get()).isGreaterThan(seeds);
   }
 
   @ParameterizedTest

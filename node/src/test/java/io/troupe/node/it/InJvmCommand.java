@@ -1,0 +1,146 @@
+package io.troupe.node.it;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import io.troupe.node.cli.TroupeCommand;
+import io.troupe.testkit.TestLength;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.io.PrintStream;
+import java.nio.channels.Channels;
+import java.nio.channels.Pipe;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A subcommand that runs on a thread of the test's JVM and looks like a process. A JVM of its own
+ * costs seconds of processor time, and the system tests run hundreds of subcommands. With {@code
+ * -Pfull} each gets a real process.
+ */
+final class InJvmCommand extends Process {
+  /** The subcommands that end by themselves and leave nothing behind in their JVM. */
+  private static final Set<String> SUBCOMMANDS =
+      Set.of(
+          "audit",
+          "check",
+          "chvol",
+          "client",
+          "directory",
+          "give-up",
+          "invite",
+          "key",
+          "lsvol",
+          "mkvol",
+          "osd",
+          "partition",
+          "quota",
+          "replicas",
+          "rmvol",
+          "status");
+
+  /** The command on whose behalf a thread runs. */
+  private static final InheritableThreadLocal<@Nullable InJvmCommand> CURRENT =
+      new InheritableThreadLocal<>();
+
+  static {
+    System.setOut(new PrintStream(new Router(System.out), true, UTF_8));
+    System.setErr(new PrintStream(new Router(System.err), true, UTF_8));
+  }
+
+  /** Sends what a command's threads print to that command's pipe. */
+  private static final class Router extends OutputStream {
+    private final PrintStream original;
+
+    Router(PrintStream original) {
+      this.original = original;
+    }
+
+    @Override
+    public void write(int b) throws IOException {
+      write(new byte[] {(byte) b}, 0, 1);
+    }
+
+    @Override
+    public void write(byte[] bytes, int offset, int length) throws IOException {
+      InJvmCommand command = CURRENT.get();
+      if (command != null && command.pipe.sink().isOpen()) {
+        Channels.newOutputStream(command.pipe.sink()).write(bytes, offset, length);
+      } else {
+        original.write(bytes, offset, length);
+      }
+    }
+  }
+
+  private final Pipe pipe = Pipe.open();
+  private final Thread thread;
+  private volatile int status = 1;
+
+  private InJvmCommand(List<String> args) throws IOException {
+    thread = Thread.ofPlatform().daemon().name(args.getFirst()).unstarted(() -> run(args));
+  }
+
+  static boolean canRun(List<String> args) {
+    return !TestLength.isFull() && SUBCOMMANDS.contains(args.getFirst());
+  }
+
+  static Process start(List<String> args) throws IOException {
+    InJvmCommand command = new InJvmCommand(args);
+    command.thread.start();
+    return command;
+  }
+
+  private void run(List<String> args) {
+    CURRENT.set(this);
+    try (Pipe.SinkChannel _ = pipe.sink()) {
+      status = TroupeCommand.run(args.toArray(String[]::new));
+    } catch (IOException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  @Override
+  public InputStream getInputStream() {
+    return Channels.newInputStream(pipe.source());
+  }
+
+  @Override
+  public InputStream getErrorStream() {
+    return InputStream.nullInputStream();
+  }
+
+  @Override
+  public OutputStream getOutputStream() {
+    return OutputStream.nullOutputStream();
+  }
+
+  @Override
+  public int waitFor() throws InterruptedException {
+    thread.join();
+    return status;
+  }
+
+  @Override
+  public int exitValue() {
+    if (thread.isAlive()) {
+      throw new IllegalThreadStateException("the subcommand is still running");
+    }
+    return status;
+  }
+
+  /** Does nothing: an interrupt would keep the subcommand from stopping its actor system. */
+  @Override
+  public void destroy() {}
+
+  @Override
+  public long pid() {
+    return ProcessHandle.current().pid();
+  }
+
+  @Override
+  public Stream<ProcessHandle> descendants() {
+    return Stream.empty();
+  }
+}
