@@ -1,6 +1,11 @@
 package io.troupe.node;
 
 import io.troupe.node.cli.TroupeCommand;
+import java.security.GeneralSecurityException;
+import java.security.KeyPairGenerator;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.TrustManager;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -9,10 +14,30 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] args) {
+    Thread.ofPlatform().daemon().name("load-tls").start(Main::loadTls);
+    // No option has these types, and picocli would load their converters by reflection.
+    System.setProperty("picocli.converters.excludes", "java.sql.*,java.time.*");
     // One thread sets logging up, before many begin to log.
     Logger log = LoggerFactory.getLogger(Main.class);
     Thread.setDefaultUncaughtExceptionHandler((thread, why) -> ended(log, thread, why));
     System.exit(TroupeCommand.run(args));
+  }
+
+  /**
+   * Nearly every subcommand needs TLS, and the JDK takes a quarter of a second to load it and to
+   * compute its elliptic-curve tables. This overlaps that with parsing options and settings.
+   */
+  private static void loadTls() {
+    try {
+      KeyPairGenerator curve = KeyPairGenerator.getInstance("EC");
+      curve.initialize(256);
+      var unusedPair = curve.generateKeyPair();
+      SSLContext tls = SSLContext.getInstance("TLSv1.3");
+      tls.init(new KeyManager[0], new TrustManager[0], null);
+      var unusedEngine = tls.createSSLEngine();
+    } catch (GeneralSecurityException e) {
+      // The code that needs TLS reports this, with its context.
+    }
   }
 
   /**

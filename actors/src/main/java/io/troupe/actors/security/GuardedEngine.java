@@ -35,7 +35,9 @@ final class GuardedEngine extends SSLEngine {
   private final Mode mode;
   private final Consumer<String> refused;
   private volatile State state;
-  private volatile boolean isFinished;
+
+  /** Set when the handshake ends, if the peer is a guest or has asked for the signpost. */
+  private volatile boolean getsSignpost;
 
   /** What a guest is told where nothing is taken of it; empty where guests are served. */
   private final Optional<ByteBuffer> signpost;
@@ -55,6 +57,12 @@ final class GuardedEngine extends SSLEngine {
       state = mode.speaksTls() ? State.TLS : State.BEGINS_PLAIN;
     } else {
       state = State.UNDECIDED;
+      if (signpost.filter(ByteBuffer::hasRemaining).isPresent()) {
+        // The empty string continues the handshake without ALPN.
+        tls.setHandshakeApplicationProtocolSelector(
+            (engine, offered) ->
+                offered.contains(Security.SIGNPOST_PROTOCOL) ? Security.SIGNPOST_PROTOCOL : "");
+      }
     }
   }
 
@@ -80,9 +88,7 @@ final class GuardedEngine extends SSLEngine {
   }
 
   private boolean owesSignpost() {
-    return isFinished
-        && signpost.filter(ByteBuffer::hasRemaining).isPresent()
-        && guest().isPresent();
+    return getsSignpost && signpost.filter(ByteBuffer::hasRemaining).isPresent();
   }
 
   private SSLEngineResult tellSignpost(ByteBuffer to) throws SSLException {
@@ -168,7 +174,10 @@ final class GuardedEngine extends SSLEngine {
     }
     try {
       SSLEngineResult result = step.take();
-      isFinished |= result.getHandshakeStatus() == HandshakeStatus.FINISHED;
+      if (result.getHandshakeStatus() == HandshakeStatus.FINISHED && trust.hasAdmitted()) {
+        getsSignpost =
+            guest().isPresent() || Security.SIGNPOST_PROTOCOL.equals(tls.getApplicationProtocol());
+      }
       return result;
     } catch (SSLException e) {
       trust.refusal().or(() -> Causes.of(e)).ifPresent(refused);

@@ -27,6 +27,12 @@ public final class Security extends Setup {
   /** Of a process without a key. */
   public static final Security NONE = new Security(Mode.NONE, Optional.empty());
 
+  /**
+   * The ALPN protocol with which a trusted client asks at the cluster port for what {@link
+   * #tellGuests} has set. Nodes of release 0.2 do not select it.
+   */
+  public static final String SIGNPOST_PROTOCOL = "troupe-signpost";
+
   static final String NO_KEY = "a process without a key has tried to connect";
 
   /** Who is refused tries again each second. */

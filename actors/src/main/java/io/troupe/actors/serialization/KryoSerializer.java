@@ -52,8 +52,11 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
   private record Worker(Kryo kryo, Output out) {}
 
   public KryoSerializer(ExtendedActorSystem system) {
+    this(new Values(ActorRefResolver.get(Adapter.toTyped(system))));
+  }
+
+  private KryoSerializer(Values values) {
     this.registrations = load();
-    Values values = new Values(ActorRefResolver.get(Adapter.toTyped(system)));
     this.workers =
         new Pool<>(true, false, MAX_POOLED) {
           @Override
@@ -69,6 +72,11 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
             return newKryo(values, Format.WITHOUT_LENGTHS);
           }
         };
+  }
+
+  /** A serializer for requests and answers that name no actor other than the asker. */
+  public static KryoSerializer withoutActorSystem() {
+    return new KryoSerializer(new Values());
   }
 
   /** That of a system, where it is bound to our messages. */
@@ -113,7 +121,12 @@ public final class KryoSerializer extends JSerializer implements ByteBufferSeria
         (type, id) ->
             kryo.register(
                 type,
-                type.isEnum() ? new EnumCodec(type) : new RecordCodec(type, values, format),
+                new LazyCodec(
+                    type,
+                    () ->
+                        type.isEnum()
+                            ? new EnumCodec(type)
+                            : new RecordCodec(type, values, format)),
                 id));
     return kryo;
   }

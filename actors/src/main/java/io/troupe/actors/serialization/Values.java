@@ -45,10 +45,20 @@ final class Values {
   private static final Object ASKER = "asker";
   private static final Object OTHERS = "others";
 
-  private final ActorRefResolver resolver;
+  private final Optional<ActorRefResolver> resolver;
 
   Values(ActorRefResolver resolver) {
-    this.resolver = resolver;
+    this.resolver = Optional.of(resolver);
+  }
+
+  /** For a process without an ActorSystem: the asker is the only actor that a message may name. */
+  Values() {
+    this.resolver = Optional.empty();
+  }
+
+  private ActorRefResolver resolver() {
+    return resolver.orElseThrow(
+        () -> new SerializationException("an actor reference needs an ActorSystem"));
   }
 
   void writeAny(Kryo kryo, Output out, Object value) {
@@ -206,7 +216,7 @@ final class Values {
 
   void writeActor(Kryo kryo, Output out, ActorRef<?> ref) {
     boolean asks = ref.equals(asker(kryo));
-    writeText(out, asks ? "" : resolver.toSerializationFormat(ref));
+    writeText(out, asks ? "" : resolver().toSerializationFormat(ref));
   }
 
   ActorRef<?> readActor(Kryo kryo, Input in) {
@@ -214,7 +224,7 @@ final class Values {
     if (!text.isEmpty()) {
       return others(kryo) instanceof Others others
           ? others.at(text)
-          : resolver.resolveActorRef(text);
+          : resolver().resolveActorRef(text);
     }
     if (asker(kryo) instanceof ActorRef<?> asker) {
       return asker;

@@ -5,6 +5,7 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.ports.GuestLinks;
+import io.troupe.gateway.ports.LinkContext;
 import io.troupe.gateway.ports.OutsidePort;
 import io.troupe.gateway.relay.SessionNews;
 import io.troupe.sharding.ClusterNode;
@@ -56,12 +57,17 @@ final class Guest implements Remote {
         ActorSystem.create(
             SpawnProtocol.create(), ClusterNode.SYSTEM, Artery.setup(local, key.security()));
     NewestView view = new NewestView();
-    this.links = new GuestLinks(system, view::get, () -> entrances.inTurn(view.get()), this::heard);
+    this.links =
+        new GuestLinks(
+            new LinkContext.OfSystem(system),
+            view::get,
+            () -> entrances.inTurn(view.get()),
+            this::heard);
     this.port =
         new OutsidePort(
             links,
             view,
-            key.security().grant().orElseThrow(),
+            key.security().grant(),
             settings.metadataAttempt(),
             settings.requestTimeout(),
             settings.volumeTimeout());

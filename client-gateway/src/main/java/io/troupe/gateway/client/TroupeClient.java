@@ -3,12 +3,10 @@ package io.troupe.gateway.client;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.access.Grant;
-import io.troupe.actors.directory.DirectoryCommand;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.KeepersStatus;
 import io.troupe.actors.directory.PartitionChange;
 import io.troupe.actors.directory.PartitionStatus;
-import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -25,13 +23,11 @@ import io.troupe.actors.stream.StreamSettings;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.backlog.BacklogDirectory;
 import io.troupe.gateway.backlog.BacklogShelf;
 import io.troupe.gateway.content.KeptMemory;
-import io.troupe.gateway.fs.Features;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.gateway.io.BoundedIo;
 import io.troupe.gateway.io.HeldCapabilities;
@@ -86,6 +82,7 @@ public final class TroupeClient implements AutoCloseable {
   private final Supplier<ActorSystem<?>> system;
   private final Optional<Remote> outside;
   private final ClusterPort cluster;
+  private final TroupeAdmin admin;
   private final Duration reportInterval;
   private final ObjectStreamClient streams;
   private final Mrc mrc;
@@ -111,6 +108,7 @@ public final class TroupeClient implements AutoCloseable {
     this.system = system;
     this.outside = outside;
     this.cluster = cluster;
+    this.admin = new TroupeAdmin(cluster, () -> {});
     this.reportInterval = settings.reportInterval();
     this.streams = ObjectStreamClient.startBesideServers(StreamSettings.of(system.get()));
     Timer timer = Timer.of(system);
@@ -300,6 +298,11 @@ public final class TroupeClient implements AutoCloseable {
     return stage.thenApplyAsync(Result::orThrow);
   }
 
+  /** The administration calls of this client, on its connection; closing them has no effect. */
+  public TroupeAdmin admin() {
+    return admin;
+  }
+
   /** Makes a volume; EEXIST where there is one of that name. */
   public CompletionStage<VolumeRecord> createVolume(String name, StripingPolicy striping) {
     return createVolume(name, new VolumePolicy(striping, 0755, 0, 0));
@@ -331,10 +334,7 @@ public final class TroupeClient implements AutoCloseable {
    */
   public CompletionStage<VolumeRecord> createVolume(
       String name, VolumePolicy policy, int metadataReplicas, int partitions) {
-    CompletionStage<Result<VolumeRecord>> s =
-        cluster.askDirectory(
-            r -> new DirectoryCommand.CreateVolume(name, policy, metadataReplicas, partitions, r));
-    return unwrap(s);
+    return admin.createVolume(name, policy, metadataReplicas, partitions);
   }
 
   /**
@@ -343,19 +343,7 @@ public final class TroupeClient implements AutoCloseable {
    * such volume, EAGAIN while a node runs an earlier version.
    */
   public CompletionStage<Done> changeDurability(String volume, MetadataDurability durability) {
-    CompletionStage<Result<Done>> changed =
-        cluster
-            .refresh()
-            .thenCompose(
-                view ->
-                    view.protocol() < Protocol.DURABILITY // nobody would answer
-                        ? CompletableFuture.completedFuture(
-                            Result.failed(
-                                Errno.EAGAIN,
-                                "some of the registered nodes run an earlier version of Troupe"))
-                        : cluster.askDirectory(
-                            r -> new DirectoryCommand.ChangeDurability(volume, durability, r)));
-    return unwrap(changed);
+    return admin.changeDurability(volume, durability);
   }
 
   /**
@@ -363,17 +351,12 @@ public final class TroupeClient implements AutoCloseable {
    * as {@link #changeDurability}.
    */
   public CompletionStage<Done> changeAudit(String volume, boolean isOn) {
-    return unwrap(
-        cluster
-            .refresh()
-            .thenCompose(view -> Features.change(cluster, volume, VolumeFeature.AUDIT, isOn)));
+    return admin.changeAudit(volume, isOn);
   }
 
   /** Removes a volume with everything in it; ENOENT where there is none. */
   public CompletionStage<Done> removeVolume(String name) {
-    CompletionStage<Result<Done>> s =
-        cluster.askDirectory(r -> new DirectoryCommand.RemoveVolume(name, r));
-    return unwrap(s);
+    return admin.removeVolume(name);
   }
 
   /**
@@ -409,10 +392,7 @@ public final class TroupeClient implements AutoCloseable {
    */
   public CompletionStage<Done> changePartition(
       String volume, int partition, PartitionChange change) {
-    CompletionStage<Result<Done>> s =
-        cluster.askDirectory(
-            r -> new DirectoryCommand.ChangePartition(volume, partition, change, r));
-    return unwrap(s);
+    return admin.changePartition(volume, partition, change);
   }
 
   /**
@@ -420,9 +400,7 @@ public final class TroupeClient implements AutoCloseable {
    * lately; one without a master is not among them.
    */
   public CompletionStage<List<PartitionStatus>> partitions() {
-    CompletionStage<Result<List<PartitionStatus>>> s =
-        cluster.askDirectory(DirectoryCommand.GetPartitions::new);
-    return unwrap(s);
+    return admin.partitions();
   }
 
   /**
@@ -431,9 +409,7 @@ public final class TroupeClient implements AutoCloseable {
    * be, or where one node keeps the directory without a log; EAGAIN where they cannot be now.
    */
   public CompletionStage<Done> changeKeepers(PartitionChange change) {
-    CompletionStage<Result<Done>> s =
-        cluster.askDirectory(r -> new DirectoryCommand.ChangeKeepers(change, r));
-    return unwrap(s);
+    return admin.changeKeepers(change);
   }
 
   /**
@@ -441,9 +417,7 @@ public final class TroupeClient implements AutoCloseable {
    * where there is no such node, EBUSY where it is online.
    */
   public CompletionStage<Done> giveUpNode(NodeId node) {
-    CompletionStage<Result<Done>> s =
-        cluster.askDirectory(r -> new DirectoryCommand.GiveUpNode(node, r));
-    return unwrap(s);
+    return admin.giveUpNode(node);
   }
 
   /**
@@ -454,25 +428,21 @@ public final class TroupeClient implements AutoCloseable {
    * @param drains whether it is to hold nothing
    */
   public CompletionStage<Done> drainOsd(NodeId node, boolean drains) {
-    CompletionStage<Result<Done>> s =
-        cluster.askDirectory(r -> new DirectoryCommand.DrainOsd(node, drains, r));
-    return unwrap(s);
+    return admin.drainOsd(node, drains);
   }
 
   /** Which nodes keep the directory, and how far each of them is. */
   public CompletionStage<KeepersStatus> keepers() {
-    CompletionStage<Result<KeepersStatus>> s =
-        cluster.askDirectory(DirectoryCommand.GetKeepers::new);
-    return unwrap(s);
+    return admin.keepers();
   }
 
   public CompletionStage<List<VolumeRecord>> volumes() {
-    return cluster.refresh().thenApplyAsync(DirectoryView::volumes);
+    return admin.volumes();
   }
 
   /** All nodes and volumes as the DIR knows them now. */
   public CompletionStage<DirectoryView> status() {
-    return cluster.refresh().thenApplyAsync(view -> view);
+    return admin.status();
   }
 
   /** Opens a volume by name, to be closed again; ENOENT where there is none. */

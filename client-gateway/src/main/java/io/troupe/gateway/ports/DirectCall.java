@@ -12,9 +12,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
-import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.actor.typed.ActorSystem;
 import org.jspecify.annotations.Nullable;
 
 /** One request by a client's own connection. */
@@ -27,33 +25,30 @@ final class DirectCall {
 
   /** Fails with a {@link TimeoutException} itself, or when the connection ends. */
   static <R> CompletableFuture<DirectAnswer> ask(
-      ActorSystem<?> system,
+      LinkContext context,
       RequestLink link,
       Function<ActorRef<R>, RelayCommand> command,
       Duration limit) {
-    KryoSerializer serializer = KryoSerializer.of(system);
-    ActorRef<R> asker = system.ignoreRef(); // stands for us: nothing is sent to it
+    KryoSerializer serializer = context.serializer();
+    ActorRef<R> asker = new ReplyPlaceholder<>();
     long begun = System.nanoTime();
     CompletableFuture<byte[]> answer =
         link.ask(serializer.toBinary(command.apply(asker), asker), limit);
-    Cancellable timer =
-        system
-            .scheduler()
-            .scheduleOnce(
-                limit,
-                () -> {
-                  if (answer.completeExceptionally(new TimeoutException("no answer"))
-                      && link.heardAt() - begun < 0) {
-                    link.close(); // packets may be lost on this way only
-                  }
-                },
-                system.executionContext());
+    Runnable cancelTimer =
+        context.schedule(
+            limit,
+            () -> {
+              if (answer.completeExceptionally(new TimeoutException("no answer"))
+                  && link.heardAt() - begun < 0) {
+                link.close(); // packets may be lost on this way only
+              }
+            });
     // Of its own: who asks looks for the failure itself, and a dependent stage would wrap it.
     CompletableFuture<DirectAnswer> read = new CompletableFuture<>();
     var unused =
         answer.whenComplete(
             (bytes, failure) -> {
-              timer.cancel();
+              cancelTimer.run();
               if (failure != null) {
                 read.completeExceptionally(failure);
                 return;

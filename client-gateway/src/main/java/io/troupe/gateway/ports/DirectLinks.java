@@ -101,7 +101,7 @@ final class DirectLinks implements AutoCloseable {
       Duration limit) {
     CompletableFuture<R> asked = new CompletableFuture<>();
     var unused =
-        DirectCall.ask(system, link, command, limit)
+        DirectCall.ask(new LinkContext.OfSystem(system), link, command, limit)
             .whenComplete(
                 (found, failure) -> {
                   if (failure == null) {

@@ -8,10 +8,8 @@ import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
-import io.troupe.actors.security.Security;
 import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.gateway.relay.DirectAnswer;
-import io.troupe.gateway.relay.DirectRequests;
 import io.troupe.gateway.relay.RelayCommand;
 import io.troupe.gateway.relay.SessionNews;
 import io.troupe.sharding.ClusterNode;
@@ -28,7 +26,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -40,14 +37,14 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.actor.typed.ActorSystem;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The connections of a guest, which has no others: to the gate of each node that serves something
- * of its volumes, and to any one for the directory. Nodes make none to it. Thread-safe.
+ * The connections of a client that uses request links only, as guests and administration commands
+ * do: one to each node that serves a part of its volumes, and one to any node for the DIR. Nodes
+ * never connect to such a client. Thread-safe.
  */
 public final class GuestLinks implements Conduit {
   private static final Logger LOG = LoggerFactory.getLogger(GuestLinks.class);
@@ -74,11 +71,11 @@ public final class GuestLinks implements Conduit {
   /** Stands for the node by which the directory is asked. */
   private static final Object ENTRANCE = "entrance";
 
-  private final ActorSystem<?> system;
+  private final LinkContext context;
   private final Supplier<DirectoryView> view;
   private final Supplier<List<String>> entrances;
   private final Consumer<SessionNews> news;
-  private final ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
+  private final ExecutorService blocking;
   private final Map<Object, Line> lines = new ConcurrentHashMap<>();
 
   /** Who is asked next for a partition or a set. */
@@ -96,11 +93,12 @@ public final class GuestLinks implements Conduit {
    * @param news does not block
    */
   public GuestLinks(
-      ActorSystem<?> system,
+      LinkContext context,
       Supplier<DirectoryView> view,
       Supplier<List<String>> entrances,
       Consumer<SessionNews> news) {
-    this.system = system;
+    this.context = context;
+    this.blocking = context.newBlockingExecutor();
     this.view = view;
     this.entrances = entrances;
     this.news = news;
@@ -156,13 +154,7 @@ public final class GuestLinks implements Conduit {
     if (!line.link().isDone()) {
       return line;
     }
-    line.now()
-        .ifPresent(
-            link ->
-                system
-                    .scheduler()
-                    .scheduleOnce(
-                        Duration.ofNanos(KEEP_IDLE), link::close, system.executionContext()));
+    line.now().ifPresent(link -> context.schedule(Duration.ofNanos(KEEP_IDLE), link::close));
     return null;
   }
 
@@ -180,7 +172,7 @@ public final class GuestLinks implements Conduit {
                     return;
                   }
                   try {
-                    var unused = DirectCall.ask(system, link, command, limit).whenComplete(then);
+                    var unused = DirectCall.ask(context, link, command, limit).whenComplete(then);
                   } catch (RuntimeException e) { // the system has ended, or it cannot be sent
                     then.accept(null, e);
                   }
@@ -218,7 +210,7 @@ public final class GuestLinks implements Conduit {
         () -> {
           List<String> all = entrances.get();
           String address = all.get(Math.floorMod(entrancesTried.getAndIncrement(), all.size()));
-          Signpost gate = Signpost.read(address, Security.of(system));
+          Signpost gate = Signpost.read(address, context.security());
           return connect(
               new InetSocketAddress(ClusterNode.socket(address).getHostString(), gate.port()),
               gate.node());
@@ -265,13 +257,8 @@ public final class GuestLinks implements Conduit {
 
   private RequestLink connect(InetSocketAddress gate, NodeId node) throws IOException {
     RequestLink link =
-        RequestLink.connect(
-            gate,
-            Security.of(system),
-            node,
-            DirectRequests.maxBytes(system.settings().config()),
-            blocking);
-    KryoSerializer serializer = KryoSerializer.of(system);
+        RequestLink.connect(gate, context.security(), node, context.maxMessageBytes(), blocking);
+    KryoSerializer serializer = context.serializer();
     link.listen(bytes -> news.accept((SessionNews) serializer.fromBinary(bytes)));
     return link;
   }

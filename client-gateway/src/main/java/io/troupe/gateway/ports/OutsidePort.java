@@ -62,18 +62,18 @@ public final class OutsidePort implements ClusterPort {
   }
 
   /**
-   * That of a guest.
+   * The port of a client that uses request links only.
    *
    * @param view which the links go by
    */
   public OutsidePort(
       GuestLinks links,
       NewestView view,
-      Grant grant,
+      Optional<Grant> grant,
       Duration attempt,
       Duration timeout,
       Duration slowTimeout) {
-    this(same -> links, view, Optional.of(grant), attempt, timeout, slowTimeout);
+    this(same -> links, view, grant, attempt, timeout, slowTimeout);
   }
 
   private OutsidePort(

@@ -55,16 +55,16 @@ final class ChangeVolumeCommand implements Callable<Integer> {
           spec.commandLine(), "nothing to change: name --durability or --audit");
     }
     try (Outside troupe =
-        Outside.connect(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
+        Outside.connectAdmin(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
       MetadataDurability wanted = durability;
       if (wanted != null) {
-        troupe.ask(() -> troupe.client().changeDurability(name, wanted));
+        troupe.ask(() -> troupe.admin().changeDurability(name, wanted));
         System.out.printf(
             "volume %s has durability %s; its mounts go by that within some seconds%n",
             name, wanted.name().toLowerCase(Locale.ROOT));
       }
       if (audit != null) {
-        troupe.ask(() -> troupe.client().changeAudit(name, audit == Switch.ON));
+        troupe.ask(() -> troupe.admin().changeAudit(name, audit == Switch.ON));
         System.out.printf(
             "volume %s %s its audit log within some seconds%n",
             name, audit == Switch.ON ? "begins" : "ends");

@@ -23,7 +23,7 @@ final class DirectoryListCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     try (Outside troupe =
-        Outside.connect(cluster, DirectoryCommand.of(parent).load(ConfigFactory.empty()))) {
+        Outside.connectAdmin(cluster, DirectoryCommand.of(parent).load(ConfigFactory.empty()))) {
       DirectoryTable table = DirectoryTable.of(troupe);
       if (json) {
         System.out.println(Json.of(table.json()));

@@ -14,9 +14,9 @@ import java.util.Optional;
 /** Who keeps the directory, and who could: nodes with role dir that wait to be taken in. */
 record DirectoryTable(DirectoryView view, KeptBy keptBy) {
   static DirectoryTable of(Outside troupe) throws InterruptedException {
-    KeepersStatus told = troupe.ask(troupe.client()::keepers);
+    KeepersStatus told = troupe.ask(troupe.admin()::keepers);
     return new DirectoryTable(
-        troupe.ask(troupe.client()::status),
+        troupe.ask(troupe.admin()::status),
         KeptBy.of(told.keepers(), Optional.of(told.master()), told.members()));
   }
 

@@ -100,8 +100,8 @@ final class DoctorCommand implements Callable<Integer> {
       throws InterruptedException {
     ClusterOptions cluster = new ClusterOptions();
     cluster.node = node;
-    try (Outside troupe = Outside.connect(cluster, config)) {
-      DirectoryView view = troupe.await(troupe.client().status());
+    try (Outside troupe = Outside.connectAdmin(cluster, config)) {
+      DirectoryView view = troupe.await(troupe.admin().status());
       Set<String> versions = new TreeSet<>();
       view.services().stream()
           .filter(ServiceStatus::online)
@@ -112,7 +112,7 @@ final class DoctorCommand implements Callable<Integer> {
           versions.size() <= 1,
           "versions of the nodes: " + String.join(", ", versions),
           "take all to the newest");
-      Concerns.of(view, troupe.await(troupe.client().partitions()))
+      Concerns.of(view, troupe.await(troupe.admin().partitions()))
           .forEach(c -> checkup.expect(false, "cluster", c));
     }
   }

@@ -27,9 +27,9 @@ final class GiveUpCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     try (Outside troupe =
-        Outside.connect(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
-      NodeId node = PartitionName.lost(troupe.await(troupe.client().status()), name);
-      troupe.ask(() -> troupe.client().giveUpNode(node));
+        Outside.connectAdmin(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
+      NodeId node = PartitionName.lost(troupe.await(troupe.admin().status()), name);
+      troupe.ask(() -> troupe.admin().giveUpNode(node));
       System.out.println("node " + node + " is given up");
     }
     return 0;

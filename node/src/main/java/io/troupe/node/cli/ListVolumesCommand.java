@@ -24,8 +24,8 @@ final class ListVolumesCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     try (Outside troupe =
-        Outside.connect(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
-      List<VolumeRecord> volumes = troupe.await(troupe.client().volumes());
+        Outside.connectAdmin(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
+      List<VolumeRecord> volumes = troupe.await(troupe.admin().volumes());
       if (json) {
         System.out.println(Json.of(volumes.stream().map(Json::volume).toList()));
       } else {

@@ -119,8 +119,8 @@ final class MakeVolumeCommand implements Callable<Integer> {
             ? metadataReplicas
             : config.getInt("troupe.volume.metadata-replicas");
     int parts = partitions != null ? partitions : config.getInt("troupe.volume.partitions");
-    try (Outside troupe = Outside.connect(cluster, config)) {
-      VolumeRecord v = troupe.await(troupe.client().createVolume(name, policy, metadata, parts));
+    try (Outside troupe = Outside.connectAdmin(cluster, config)) {
+      VolumeRecord v = troupe.await(troupe.admin().createVolume(name, policy, metadata, parts));
       System.out.println(made(v));
       warning(policy.replicas()).ifPresent(System.err::println);
     }

@@ -26,10 +26,10 @@ final class OsdListCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     try (Outside troupe =
-        Outside.connect(cluster, OsdCommand.of(parent).load(ConfigFactory.empty()))) {
+        Outside.connectAdmin(cluster, OsdCommand.of(parent).load(ConfigFactory.empty()))) {
       List<OsdRow> rows =
           OsdRow.of(
-              troupe.await(troupe.client().status()), troupe.await(troupe.client().partitions()));
+              troupe.await(troupe.admin().status()), troupe.await(troupe.admin().partitions()));
       if (json) {
         System.out.println(Json.of(rows.stream().map(OsdRow::json).toList()));
       } else {

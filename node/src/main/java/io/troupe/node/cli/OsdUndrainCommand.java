@@ -29,9 +29,9 @@ final class OsdUndrainCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     try (Outside troupe =
-        Outside.connect(cluster, OsdCommand.of(parent).load(ConfigFactory.empty()))) {
-      NodeId node = PartitionName.running(troupe.await(troupe.client().status()), name);
-      troupe.ask(() -> troupe.client().drainOsd(node, false));
+        Outside.connectAdmin(cluster, OsdCommand.of(parent).load(ConfigFactory.empty()))) {
+      NodeId node = PartitionName.running(troupe.await(troupe.admin().status()), name);
+      troupe.ask(() -> troupe.admin().drainOsd(node, false));
       System.out.println(
           json
               ? Json.of(Map.of("node", node.toString(), "drains", false))

@@ -1,23 +1,50 @@
 package io.troupe.node.cli;
 
 import com.typesafe.config.Config;
+import io.troupe.gateway.client.TroupeAdmin;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.node.config.Part;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
-/** A cluster that a verb asks something from outside. */
-record Outside(TroupeClient client) implements AutoCloseable {
+/** A subcommand's connection to a cluster. */
+final class Outside implements AutoCloseable {
   private static final long LIMIT_SECONDS = 60;
   private static final long ATTEMPT_SECONDS = 5;
 
+  private final TroupeAdmin admin;
+  private final Optional<TroupeClient> client;
+
+  private Outside(TroupeAdmin admin, Optional<TroupeClient> client) {
+    this.admin = admin;
+    this.client = client;
+  }
+
+  /** Connects quickly, for a subcommand that only sends a few requests to the DIR. */
+  static Outside connectAdmin(ClusterOptions cluster, Config config) {
+    Part.CLIENT.check(config);
+    return new Outside(TroupeAdmin.connect(cluster.node, config), Optional.empty());
+  }
+
+  /** Connects a full client, for a subcommand that opens volumes or runs for long. */
   static Outside connect(ClusterOptions cluster, Config config) {
     Part.CLIENT.check(config);
     Part.STREAMS.check(config);
-    return new Outside(TroupeClient.connect(cluster.node, config));
+    TroupeClient client = TroupeClient.connect(cluster.node, config);
+    return new Outside(client.admin(), Optional.of(client));
+  }
+
+  TroupeAdmin admin() {
+    return admin;
+  }
+
+  /** Only after {@link #connect}. */
+  TroupeClient client() {
+    return client.orElseThrow();
   }
 
   /** Waits for an answer; throws what it failed with. */
@@ -60,6 +87,6 @@ record Outside(TroupeClient client) implements AutoCloseable {
 
   @Override
   public void close() {
-    client.close();
+    client.ifPresentOrElse(TroupeClient::close, admin::close);
   }
 }

@@ -29,13 +29,13 @@ final class PartitionListCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     try (Outside troupe =
-        Outside.connect(cluster, PartitionCommand.of(parent).load(ConfigFactory.empty()))) {
-      DirectoryView view = troupe.await(troupe.client().status());
+        Outside.connectAdmin(cluster, PartitionCommand.of(parent).load(ConfigFactory.empty()))) {
+      DirectoryView view = troupe.await(troupe.admin().status());
       if (volume != null && view.volume(volume).isEmpty()) {
         throw new CommandFailure("no volume " + volume + "; troupe lsvol lists them");
       }
       List<PartitionRow> rows =
-          PartitionRow.of(view, troupe.await(troupe.client().partitions())).stream()
+          PartitionRow.of(view, troupe.await(troupe.admin().partitions())).stream()
               .filter(r -> volume == null || r.name().volume().equals(volume))
               .toList();
       if (json) {

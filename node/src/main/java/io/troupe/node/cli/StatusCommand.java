@@ -33,9 +33,9 @@ final class StatusCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     try (Outside troupe =
-        Outside.connect(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
-      DirectoryView view = troupe.await(troupe.client().status());
-      List<PartitionStatus> partitions = troupe.await(troupe.client().partitions());
+        Outside.connectAdmin(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
+      DirectoryView view = troupe.await(troupe.admin().status());
+      List<PartitionStatus> partitions = troupe.await(troupe.admin().partitions());
       List<String> concerns = Concerns.of(view, partitions);
       if (json) {
         System.out.println(

@@ -9,6 +9,7 @@ import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
@@ -67,11 +68,31 @@ public final class TroupeCommand implements Runnable {
 
   /** Parses and carries out; the exit code is returned. */
   public static int run(String... args) {
-    CommandLine line = new CommandLine(new TroupeCommand());
+    CommandLine line = parserFor(args);
     line.setCaseInsensitiveEnumValuesAllowed(true);
     line.setExecutionExceptionHandler(TroupeCommand::explain);
     line.setParameterExceptionHandler(TroupeCommand::explainUsage);
     return line.execute(args);
+  }
+
+  /**
+   * Picocli inspects every subcommand by reflection, which takes longer than most subcommands run.
+   * So if the first argument names one, the parser gets only that one.
+   */
+  private static CommandLine parserFor(String[] args) {
+    TroupeCommand root = new TroupeCommand();
+    Command declared = TroupeCommand.class.getAnnotation(Command.class);
+    for (Class<?> subcommand : declared.subcommands()) {
+      // Picocli's own subcommands describe all the others.
+      if (args.length > 0
+          && subcommand.getPackage().equals(TroupeCommand.class.getPackage())
+          && subcommand.getAnnotation(Command.class).name().equals(args[0])) {
+        CommandSpec spec = CommandSpec.wrapWithoutInspection(root).name(declared.name());
+        spec.addMixin("common", CommandSpec.forAnnotatedObject(root.common));
+        return new CommandLine(spec).addSubcommand(subcommand);
+      }
+    }
+    return new CommandLine(root);
   }
 
   @Override

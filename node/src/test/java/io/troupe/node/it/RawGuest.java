@@ -17,6 +17,7 @@ import io.troupe.actors.stream.StreamSettings;
 import io.troupe.actors.stream.Transfer;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.ports.GuestLinks;
+import io.troupe.gateway.ports.LinkContext;
 import io.troupe.gateway.ports.OutsidePort;
 import io.troupe.node.config.Configuration;
 import io.troupe.sharding.ClusterNode;
@@ -62,9 +63,10 @@ final class RawGuest implements AutoCloseable {
     NewestView view = new NewestView();
     port =
         new OutsidePort(
-            new GuestLinks(system, view::get, () -> List.of(node), news -> {}),
+            new GuestLinks(
+                new LinkContext.OfSystem(system), view::get, () -> List.of(node), news -> {}),
             view,
-            security.grant().orElseThrow(),
+            security.grant(),
             LIMIT,
             LIMIT,
             LIMIT);

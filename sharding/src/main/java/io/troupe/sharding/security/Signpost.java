@@ -7,10 +7,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.UUID;
+import javax.net.ssl.SSLParameters;
 
 /**
- * All that a guest learns at the port of the cluster, and the node's word alone: where it has its
- * gate.
+ * A node's answer at its cluster port to a client that connects by request links only: the node's
+ * id and its request port. Guests always get it, trusted clients when they ask for it.
  *
  * <pre>
  *   0 node uuid | 16 port i32
@@ -28,9 +29,21 @@ public record Signpost(NodeId node, int port) {
         .array();
   }
 
-  /** That of the node at {@code host:port}; blocks for some seconds. */
+  /**
+   * Reads the signpost of the node at {@code host:port}; blocks for up to some seconds.
+   *
+   * @throws IOException also if this client is trusted and the node has no signpost for it: the
+   *     node is still starting, or runs release 0.2
+   */
   public static Signpost read(String hostPort, Security security) throws IOException {
     try (Call call = Call.to(hostPort, security.trust(), security.key(), LIMIT)) {
+      SSLParameters parameters = call.socket().getSSLParameters();
+      parameters.setApplicationProtocols(new String[] {Security.SIGNPOST_PROTOCOL});
+      call.socket().setSSLParameters(parameters);
+      call.socket().startHandshake();
+      if (security.grant().isEmpty() && call.socket().getApplicationProtocol().isEmpty()) {
+        throw new IOException(hostPort + " does not report its request port");
+      }
       DataInputStream in = new DataInputStream(call.socket().getInputStream());
       return new Signpost(new NodeId(new UUID(in.readLong(), in.readLong())), in.readInt());
     }

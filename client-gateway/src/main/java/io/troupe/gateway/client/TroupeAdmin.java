@@ -1,0 +1,217 @@
+package io.troupe.gateway.client;
+
+import static io.troupe.gateway.client.TroupeClient.unwrap;
+
+import com.typesafe.config.Config;
+import io.troupe.actors.directory.DirectoryCommand;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.KeepersStatus;
+import io.troupe.actors.directory.PartitionChange;
+import io.troupe.actors.directory.PartitionStatus;
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.FsException;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.serialization.KryoSerializer;
+import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.gateway.GatewaySettings;
+import io.troupe.gateway.fs.Features;
+import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.ports.GuestLinks;
+import io.troupe.gateway.ports.LinkContext;
+import io.troupe.gateway.ports.OutsidePort;
+import io.troupe.sharding.NewestView;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The calls of {@link TroupeClient} that only the DIR answers: status, volumes and membership. They
+ * need no sessions and no object streams, so a short-lived program connects much faster with this
+ * class. Asynchronous and thread-safe; stages fail with an {@link FsException}.
+ */
+public final class TroupeAdmin implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(TroupeAdmin.class);
+
+  /** How long the first node may take to answer by a link, before all nodes are tried. */
+  private static final Duration LINK_LIMIT = Duration.ofSeconds(5);
+
+  private final ClusterPort cluster;
+  private final Runnable disconnect;
+
+  TroupeAdmin(ClusterPort cluster, Runnable disconnect) {
+    this.cluster = cluster;
+    this.disconnect = disconnect;
+  }
+
+  /**
+   * Connects to a cluster. A client with a key uses a request link to the first address, and starts
+   * no ActorSystem. If that node does not answer, runs release 0.2 or has no keys, this connects
+   * and fails as {@link TroupeClient#connect(String, Config)} does.
+   *
+   * @param address {@code host:port} of a node, or {@code host} for port 2551, with commas between
+   *     several
+   * @param config overrides the documented settings
+   */
+  public static TroupeAdmin connect(String address, Config config) {
+    JvmOptions.check();
+    Config complete = Defaults.complete(config);
+    GatewaySettings settings = GatewaySettings.of(complete.getConfig("troupe.gateway"));
+    return byLink(new Entrances(address), complete, settings)
+        .orElseGet(
+            () -> {
+              Remote remote = Remote.connect(address, complete, settings);
+              return new TroupeAdmin(remote.port(), remote::close);
+            });
+  }
+
+  private static Optional<TroupeAdmin> byLink(
+      Entrances entrances, Config config, GatewaySettings settings) {
+    ClientKey key = ClientKey.of(config, entrances.inTurn(DirectoryView.EMPTY));
+    if (!key.security().mode().speaksTls()) {
+      return Optional.empty();
+    }
+    NewestView view = new NewestView();
+    LinkContext context =
+        new LinkContext.Standalone(key.security(), KryoSerializer.withoutActorSystem(), config);
+    OutsidePort port =
+        new OutsidePort(
+            new GuestLinks(context, view::get, () -> entrances.inTurn(view.get()), news -> {}),
+            view,
+            key.security().grant(),
+            settings.metadataAttempt(),
+            settings.requestTimeout(),
+            settings.volumeTimeout());
+    try {
+      port.refresh().toCompletableFuture().get(LINK_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
+    } catch (ExecutionException | TimeoutException e) {
+      LOG.debug("node={} event=no-request-link cause=\"{}\"", entrances.last(), e.toString());
+      port.close();
+      return Optional.empty();
+    } catch (InterruptedException e) {
+      port.close();
+      Thread.currentThread().interrupt();
+      throw new FsException(Errno.EINTR, "interrupted while connecting to " + entrances.told());
+    }
+    key.keepFresh(port::view);
+    return Optional.of(
+        new TroupeAdmin(
+            port,
+            () -> {
+              port.close();
+              key.close();
+            }));
+  }
+
+  /** See {@link TroupeClient#createVolume(String, VolumePolicy, int, int)}. */
+  public CompletionStage<VolumeRecord> createVolume(
+      String name, VolumePolicy policy, int metadataReplicas, int partitions) {
+    CompletionStage<Result<VolumeRecord>> s =
+        cluster.askDirectory(
+            r -> new DirectoryCommand.CreateVolume(name, policy, metadataReplicas, partitions, r));
+    return unwrap(s);
+  }
+
+  /** See {@link TroupeClient#changeDurability(String, MetadataDurability)}. */
+  public CompletionStage<Done> changeDurability(String volume, MetadataDurability durability) {
+    CompletionStage<Result<Done>> changed =
+        cluster
+            .refresh()
+            .thenCompose(
+                view ->
+                    view.protocol() < Protocol.DURABILITY // nobody would answer
+                        ? CompletableFuture.completedFuture(
+                            Result.failed(
+                                Errno.EAGAIN,
+                                "some of the registered nodes run an earlier version of Troupe"))
+                        : cluster.askDirectory(
+                            r -> new DirectoryCommand.ChangeDurability(volume, durability, r)));
+    return unwrap(changed);
+  }
+
+  /** See {@link TroupeClient#changeAudit(String, boolean)}. */
+  public CompletionStage<Done> changeAudit(String volume, boolean isOn) {
+    return unwrap(
+        cluster
+            .refresh()
+            .thenCompose(view -> Features.change(cluster, volume, VolumeFeature.AUDIT, isOn)));
+  }
+
+  /** See {@link TroupeClient#removeVolume(String)}. */
+  public CompletionStage<Done> removeVolume(String name) {
+    CompletionStage<Result<Done>> s =
+        cluster.askDirectory(r -> new DirectoryCommand.RemoveVolume(name, r));
+    return unwrap(s);
+  }
+
+  /** See {@link TroupeClient#changePartition(String, int, PartitionChange)}. */
+  public CompletionStage<Done> changePartition(
+      String volume, int partition, PartitionChange change) {
+    CompletionStage<Result<Done>> s =
+        cluster.askDirectory(
+            r -> new DirectoryCommand.ChangePartition(volume, partition, change, r));
+    return unwrap(s);
+  }
+
+  /** See {@link TroupeClient#partitions()}. */
+  public CompletionStage<List<PartitionStatus>> partitions() {
+    CompletionStage<Result<List<PartitionStatus>>> s =
+        cluster.askDirectory(DirectoryCommand.GetPartitions::new);
+    return unwrap(s);
+  }
+
+  /** See {@link TroupeClient#changeKeepers(PartitionChange)}. */
+  public CompletionStage<Done> changeKeepers(PartitionChange change) {
+    CompletionStage<Result<Done>> s =
+        cluster.askDirectory(r -> new DirectoryCommand.ChangeKeepers(change, r));
+    return unwrap(s);
+  }
+
+  /** See {@link TroupeClient#giveUpNode(NodeId)}. */
+  public CompletionStage<Done> giveUpNode(NodeId node) {
+    CompletionStage<Result<Done>> s =
+        cluster.askDirectory(r -> new DirectoryCommand.GiveUpNode(node, r));
+    return unwrap(s);
+  }
+
+  /** See {@link TroupeClient#drainOsd(NodeId, boolean)}. */
+  public CompletionStage<Done> drainOsd(NodeId node, boolean drains) {
+    CompletionStage<Result<Done>> s =
+        cluster.askDirectory(r -> new DirectoryCommand.DrainOsd(node, drains, r));
+    return unwrap(s);
+  }
+
+  /** See {@link TroupeClient#keepers()}. */
+  public CompletionStage<KeepersStatus> keepers() {
+    CompletionStage<Result<KeepersStatus>> s =
+        cluster.askDirectory(DirectoryCommand.GetKeepers::new);
+    return unwrap(s);
+  }
+
+  /** See {@link TroupeClient#volumes()}. */
+  public CompletionStage<List<VolumeRecord>> volumes() {
+    return cluster.refresh().thenApplyAsync(DirectoryView::volumes);
+  }
+
+  /** See {@link TroupeClient#status()}. */
+  public CompletionStage<DirectoryView> status() {
+    return cluster.refresh().thenApplyAsync(view -> view);
+  }
+
+  @Override
+  public void close() {
+    disconnect.run();
+  }
+}

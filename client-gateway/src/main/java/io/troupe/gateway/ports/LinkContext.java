@@ -1,0 +1,82 @@
+package io.troupe.gateway.ports;
+
+import com.typesafe.config.Config;
+import io.troupe.actors.security.Security;
+import io.troupe.actors.serialization.KryoSerializer;
+import io.troupe.gateway.relay.DirectRequests;
+import java.time.Duration;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ForkJoinPool;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import org.apache.pekko.actor.Cancellable;
+import org.apache.pekko.actor.typed.ActorSystem;
+
+/** What a client's request links need from their process. Thread-safe. */
+public sealed interface LinkContext {
+  Security security();
+
+  KryoSerializer serializer();
+
+  Config config();
+
+  /** Runs the task after the delay, unless the returned action is run first. */
+  Runnable schedule(Duration delay, Runnable task);
+
+  /** A new executor for tasks that block on a socket. */
+  ExecutorService newBlockingExecutor();
+
+  default int maxMessageBytes() {
+    return DirectRequests.maxBytes(config());
+  }
+
+  /** For a client that has an ActorSystem. */
+  record OfSystem(ActorSystem<?> system) implements LinkContext {
+    @Override
+    public Security security() {
+      return Security.of(system);
+    }
+
+    @Override
+    public KryoSerializer serializer() {
+      return KryoSerializer.of(system);
+    }
+
+    @Override
+    public Config config() {
+      return system.settings().config();
+    }
+
+    @Override
+    public Runnable schedule(Duration delay, Runnable task) {
+      Cancellable timer = system.scheduler().scheduleOnce(delay, task, system.executionContext());
+      return timer::cancel;
+    }
+
+    @Override
+    public ExecutorService newBlockingExecutor() {
+      return Executors.newVirtualThreadPerTaskExecutor();
+    }
+  }
+
+  /** For a client without sessions, which saves the start of an ActorSystem. */
+  record Standalone(Security security, KryoSerializer serializer, Config config)
+      implements LinkContext {
+    @Override
+    public Runnable schedule(Duration delay, Runnable task) {
+      Future<?> timer =
+          ForkJoinPool.commonPool().schedule(task, delay.toNanos(), TimeUnit.NANOSECONDS);
+      return () -> timer.cancel(false);
+    }
+
+    /**
+     * Platform threads: a virtual thread that blocks on a socket starts the JDK's poller, and the
+     * JVM then waits 300 ms for that native thread when it exits.
+     */
+    @Override
+    public ExecutorService newBlockingExecutor() {
+      return Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("link").factory());
+    }
+  }
+}

@@ -1,0 +1,27 @@
+package io.troupe.actors.serialization;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.ServiceLoader;
+import org.junit.jupiter.api.Test;
+
+/** Codecs are built on first use, so only this test finds a rarely sent record that has none. */
+final class RegisteredRecordsTest {
+  @Test
+  void everyRecordOfEveryModuleHasACodec() {
+    List<RecordCodec> codecs = new ArrayList<>();
+
+    for (KryoRegistrations module : ServiceLoader.load(KryoRegistrations.class)) {
+      module.register(
+          (id, type) -> {
+            if (type.isRecord()) {
+              codecs.add(new RecordCodec(type, new Values(), Format.NEWEST));
+            }
+          });
+    }
+
+    assertThat(codecs).hasSizeGreaterThan(150);
+  }
+}
