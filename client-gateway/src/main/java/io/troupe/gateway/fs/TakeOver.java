@@ -3,7 +3,6 @@ package io.troupe.gateway.fs;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
-import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.PartitionId;
@@ -16,6 +15,7 @@ import io.troupe.gateway.content.Flush;
 import io.troupe.gateway.content.Flushing;
 import io.troupe.gateway.content.OpenInode;
 import io.troupe.gateway.delegation.Holder;
+import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.locks.ClientLocks;
 import io.troupe.gateway.opens.Handles;
 import io.troupe.gateway.opens.Opener;
@@ -28,7 +28,9 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -38,6 +40,7 @@ record TakeOver(
     VolumeId volume,
     ClusterPort cluster,
     Mrc mrc,
+    Timer timer,
     Holder holder,
     Partitions partitions,
     Handles files,
@@ -53,6 +56,8 @@ record TakeOver(
   /** After that the locks of the dead one are gone anyway. */
   private static final Duration TELL_LIMIT = Duration.ofSeconds(10);
 
+  private static final Duration LOCK_POLL = Duration.ofMillis(2);
+
   @Override
   public Identity identity() {
     return new Identity(holder.id(), opener.atMrc().session().path().name());
@@ -60,20 +65,25 @@ record TakeOver(
 
   @Override
   public void begin() {
-    recover(OptionalLong.empty());
+    recover(OptionalLong.empty()).toCompletableFuture().join().orThrow();
   }
 
-  /** Without it this mount would show the past. */
-  private void recover(OptionalLong dead) {
-    if (shelf.isPresent()
-        && backlogs.recover(shelf.get(), dead).toCompletableFuture().join()
-            instanceof Result.Failed<Done> f) {
-      throw new FsException(
-          Errno.EIO,
-          "the last changes of an earlier mount cannot be handed over: "
-              + f.detail()
-              + "; they are kept, mount again when the MRCs answer");
+  /** Hands over the backlogs of dead processes. Without them this mount would show stale data. */
+  private CompletionStage<Result<Done>> recover(OptionalLong dead) {
+    if (shelf.isEmpty()) {
+      return CompletableFuture.completedFuture(Result.ok(Done.DONE));
     }
+    return backlogs
+        .recover(shelf.get(), dead)
+        .thenApply(
+            result ->
+                result instanceof Result.Failed<Done> f
+                    ? Result.failed(
+                        Errno.EIO,
+                        "the last changes of an earlier mount cannot be handed over: "
+                            + f.detail()
+                            + "; they are kept, mount again when the MRCs answer")
+                    : result);
   }
 
   @Override
@@ -84,40 +94,77 @@ record TakeOver(
   @Override
   public List<Long> takeOver(Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held)
       throws InterruptedException {
-    recover(OptionalLong.of(dead.holder()));
-    inSteps(handles, this::report);
-    tellAll(r -> new VolumeCommand.EndTerm(dead.holder(), Long.MAX_VALUE, r));
-    files.beginBehind(handles.stream().mapToLong(Inherited::handle).max().orElse(0));
-    inSteps(handles, this::open);
-    held.forEach(locks::inherit);
-    long end = System.nanoTime() + TELL_LIMIT.toNanos();
-    while (!locks.hasTold() && System.nanoTime() - end < 0) {
-      Thread.sleep(2);
+    try {
+      return takeOverAsync(dead, handles, held).toCompletableFuture().get().orThrow();
+    } catch (ExecutionException e) {
+      throw new CompletionException(e.getCause());
     }
-    tellAll(r -> new VolumeCommand.EndSession(dead.session(), r));
+  }
+
+  /** {@link #takeOver} without blocking, so that a single-threaded simulator can run it. */
+  CompletionStage<Result<List<Long>>> takeOverAsync(
+      Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held) {
+    return recover(OptionalLong.of(dead.holder()))
+        .thenCompose(
+            recovered ->
+                recovered instanceof Result.Failed<Done> f
+                    ? CompletableFuture.completedFuture(f.as())
+                    : inherit(dead, handles, held).thenApply(done -> Result.ok(lost(handles))));
+  }
+
+  private CompletionStage<?> inherit(
+      Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held) {
+    files.beginBehind(handles.stream().mapToLong(Inherited::handle).max().orElse(0));
+    return inSteps(handles, this::report)
+        .thenCompose(
+            done -> tellAll(r -> new VolumeCommand.EndTerm(dead.holder(), Long.MAX_VALUE, r)))
+        .thenCompose(done -> inSteps(handles, this::open))
+        .thenCompose(done -> inheritLocks(held))
+        .thenCompose(done -> tellAll(r -> new VolumeCommand.EndSession(dead.session(), r)));
+  }
+
+  private List<Long> lost(List<Inherited> handles) {
     return handles.stream().map(Inherited::handle).filter(h -> files.ofHandle(h) == null).toList();
   }
 
-  private static void inSteps(
+  private CompletionStage<Done> inheritLocks(Map<Long, List<Lock>> held) {
+    held.forEach(locks::inherit);
+    CompletableFuture<Done> told = new CompletableFuture<>();
+    awaitLocks(timer.nanos() + TELL_LIMIT.toNanos(), told);
+    return told;
+  }
+
+  private void awaitLocks(long deadlineNanos, CompletableFuture<Done> told) {
+    if (locks.hasTold() || timer.nanos() - deadlineNanos >= 0) {
+      told.complete(Done.DONE);
+    } else {
+      timer.after(LOCK_POLL, () -> awaitLocks(deadlineNanos, told));
+    }
+  }
+
+  private static CompletionStage<?> inSteps(
       List<Inherited> handles, Function<Inherited, CompletionStage<?>> action) {
+    CompletionStage<Void> all = CompletableFuture.completedFuture(null);
     for (int from = 0; from < handles.size(); from += AT_ONCE) {
       List<Inherited> some = handles.subList(from, Math.min(handles.size(), from + AT_ONCE));
-      CompletableFuture.allOf(
-              some.stream()
-                  .map(h -> action.apply(h).toCompletableFuture())
-                  .toArray(CompletableFuture<?>[]::new))
-          .join();
+      all =
+          all.thenCompose(
+              before ->
+                  CompletableFuture.allOf(
+                      some.stream()
+                          .map(h -> action.apply(h).toCompletableFuture())
+                          .toArray(CompletableFuture<?>[]::new)));
     }
+    return all;
   }
 
   /**
    * A partition that nobody serves is not waited for: its next Volume knows nothing of the dead.
    */
-  private void tellAll(Function<ActorRef<Result<Done>>, VolumeCommand> command) {
-    if (cluster.view().protocol() >= Protocol.DELEGATIONS) {
-      var unused =
-          partitions.<Done>ask(p -> cluster.askVolume(p, command)).toCompletableFuture().join();
-    }
+  private CompletionStage<?> tellAll(Function<ActorRef<Result<Done>>, VolumeCommand> command) {
+    return cluster.view().protocol() >= Protocol.DELEGATIONS
+        ? partitions.<Done>ask(p -> cluster.askVolume(p, command))
+        : CompletableFuture.completedFuture(Done.DONE);
   }
 
   /** What is given up here is lost for good; each try has waited for the MRC. */

@@ -39,10 +39,10 @@ import io.troupe.gateway.content.Rules;
 import io.troupe.gateway.content.Vouching;
 import io.troupe.gateway.delegation.Delegations;
 import io.troupe.gateway.delegation.Holder;
-import io.troupe.gateway.delegation.Rule;
 import io.troupe.gateway.io.HeldCapabilities;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.StripedIo;
+import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.locks.ClientLocks;
 import io.troupe.gateway.opens.Handles;
 import io.troupe.gateway.opens.Opener;
@@ -55,12 +55,10 @@ import io.troupe.gateway.watch.Feeds;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.time.Clock;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -80,6 +78,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private final VolumeId volume;
   private final ClusterPort cluster;
   private final Mrc mrc;
+  private final Timer timer;
   private final MrcClock clock;
   private final Partitions partitions;
   private final Usages usages;
@@ -158,20 +157,35 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
       Clock clock,
       Rules rules,
       KeptMemory memory) {
+    this(volume, cluster, plain, io, retry, session, clock, rules, memory, HolderSetup.random());
+  }
+
+  VolumeFileSystem(
+      VolumeId volume,
+      ClusterPort cluster,
+      Mrc plain,
+      StripedIo io,
+      Retry retry,
+      ActorRef<SessionEvent> session,
+      Clock clock,
+      Rules rules,
+      KeptMemory memory,
+      HolderSetup setup) {
     this.volume = volume;
     this.cluster = cluster;
+    this.timer = retry.timer();
     this.files = new Handles((file, d) -> flushes().opened(file, d));
     this.holder =
         new Holder(
             new Holder.Around(
-                ThreadLocalRandom.current().nextLong() | 1,
+                setup.id(),
                 volume,
                 cluster,
                 retry.timer(),
                 clock,
                 this::session,
                 new OpenWrites(files, this::flushes, this::backlogs)),
-            EnumSet.allOf(Rule.class));
+            setup.rules());
     this.mrc = plain.heldBy(holder);
     this.clock = new MrcClock(clock);
     this.backlogs =
@@ -261,6 +275,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             volume,
             cluster,
             mrc,
+            timer,
             holder,
             partitions,
             files,

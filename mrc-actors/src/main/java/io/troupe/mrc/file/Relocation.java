@@ -54,7 +54,8 @@ record Relocation(Truncation file, Registry registry, PlacementPolicy policy) {
 
   private CompletionStage<Result<MoveStatus>> ask(OsdId osd, Optional<OsdId> to) {
     CompletionStage<Result<MoveStatus>> answer =
-        file.entities().ask(osd, file.file(), r -> new ReplicaCommand.Move(to, r), file.timeout());
+        file.peers()
+            .askReplica(osd, file.file(), r -> new ReplicaCommand.Move(to, r), file.timeout());
     return answer
         .exceptionally(
             e -> Result.failed(Errno.EAGAIN, "OSD " + osd + " of " + file.file() + " is away"))
@@ -161,7 +162,7 @@ record Relocation(Truncation file, Registry registry, PlacementPolicy policy) {
       return done(most);
     }
     CompletionStage<Result<ReplicaDescription>> described =
-        file.entities().ask(from, file.file(), ReplicaCommand.Describe::new, file.timeout());
+        file.peers().askReplica(from, file.file(), ReplicaCommand.Describe::new, file.timeout());
     return described
         .thenApply(
             r -> r instanceof Result.Ok<ReplicaDescription>(var d) ? d.allocatedBytes() : most)

@@ -9,6 +9,7 @@ import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.PendingCut;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -28,12 +30,39 @@ import org.apache.pekko.actor.typed.ActorRef;
  * note back. Each step may be repeated. While an OSD does not answer, or refuses since it is busy
  * or another is to serve, whoever waits is told EAGAIN, and asks again.
  */
-record Truncation(FileId file, Entities entities, Duration timeout) {
+record Truncation(FileId file, Peers peers, Duration timeout) {
   /** No replica has an older one: a cut of it changes nothing. */
   private static final int NO_EPOCH = 0;
 
   /** Two of them wait for OSDs, and the answer is to come within the whole time. */
   private static final int STEPS = 3;
+
+  /** The Volume on this node and the Replicas. A stage fails when no answer comes in time. */
+  interface Peers {
+    <R> CompletionStage<R> askVolume(
+        PartitionId partition, Function<ActorRef<R>, VolumeCommand> command, Duration limit);
+
+    <R> CompletionStage<R> askReplica(
+        OsdId osd, FileId file, Function<ActorRef<R>, ReplicaCommand> command, Duration limit);
+  }
+
+  private record ShardedPeers(Entities entities) implements Peers {
+    @Override
+    public <R> CompletionStage<R> askVolume(
+        PartitionId partition, Function<ActorRef<R>, VolumeCommand> command, Duration limit) {
+      return entities.askHere(partition, command, limit);
+    }
+
+    @Override
+    public <R> CompletionStage<R> askReplica(
+        OsdId osd, FileId file, Function<ActorRef<R>, ReplicaCommand> command, Duration limit) {
+      return entities.ask(osd, file, command, limit);
+    }
+  }
+
+  Truncation(FileId file, Entities entities, Duration timeout) {
+    this(file, new ShardedPeers(entities), timeout);
+  }
 
   /**
    * Once the size is committed it has succeeded, even where an OSD does not cut for now: who asks
@@ -113,7 +142,7 @@ record Truncation(FileId file, Entities entities, Duration timeout) {
     for (ReplicaLocation replica : d.xlocs().map(XLocSet::replicas).orElse(List.of())) {
       for (OsdId osd : replica.osds()) {
         CompletionStage<Result<Done>> answer =
-            entities.ask(
+            peers.askReplica(
                 osd,
                 file,
                 (ActorRef<Result<Done>> r) ->
@@ -158,9 +187,8 @@ record Truncation(FileId file, Entities entities, Duration timeout) {
     return Result.ok(new FileDescription(d.attributes(), d.xlocs(), Optional.empty()));
   }
 
-  <T> CompletionStage<Result<T>> askVolume(
-      java.util.function.Function<ActorRef<Result<T>>, VolumeCommand> command) {
-    CompletionStage<Result<T>> answer = entities.askHere(file.partition(), command, timeout);
+  <T> CompletionStage<Result<T>> askVolume(Function<ActorRef<Result<T>>, VolumeCommand> command) {
+    CompletionStage<Result<T>> answer = peers.askVolume(file.partition(), command, timeout);
     return answer.exceptionally(
         e -> Result.failed(Errno.EIO, "the volume of " + file + " did not answer"));
   }
