@@ -10,7 +10,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 import scala.runtime.BoxedUnit;
 
 /** References to nobody's actors, for simulations that have the messages of real ones. */
-final class SimRefs {
+public final class SimRefs {
   private static final RootActorPath ROOT =
       new RootActorPath(Address.apply("pekko", "simulation"), "/");
   private static final ActorPath SOMEBODY = ROOT.child("somebody");
@@ -18,13 +18,18 @@ final class SimRefs {
   private SimRefs() {}
 
   /** What it is told somebody gets at once. */
-  static <T> ActorRef<T> to(Consumer<? super T> receiver) {
+  public static <T> ActorRef<T> to(Consumer<? super T> receiver) {
     return ref(SOMEBODY, receiver);
   }
 
   /** A client, as others know it. */
   static ActorRef<SessionEvent> session(String name) {
-    return ref(ROOT.child(name), event -> {});
+    return session(name, event -> {});
+  }
+
+  /** A client that receives its events. */
+  public static ActorRef<SessionEvent> session(String name, Consumer<SessionEvent> receiver) {
+    return ref(ROOT.child(name), receiver);
   }
 
   private static <T> ActorRef<T> ref(ActorPath path, Consumer<? super T> receiver) {

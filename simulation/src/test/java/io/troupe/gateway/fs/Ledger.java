@@ -4,6 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 
 /**
  * What several clients asked of a file and were told, and what it may look like accordingly: a byte
@@ -17,10 +20,25 @@ final class Ledger {
   static final int NOBODY = -1;
 
   private final List<Change> changes = new ArrayList<>();
+  private final LongSupplier clock;
+
+  /** Whether a client must read its own writes even after an OSD has lost them. */
+  private final boolean keepsWrites;
+
   private long now;
 
+  Ledger() {
+    this(new AtomicLong()::incrementAndGet, true);
+  }
+
+  /** Makes one whose moments come from a clock that other files share. */
+  Ledger(LongSupplier clock, boolean keepsWrites) {
+    this.clock = clock;
+    this.keepsWrites = keepsWrites;
+  }
+
   /** A write of one value, or the zeros of a truncate or a hole. */
-  static final class Change {
+  final class Change {
     final int client;
     final byte value;
     final boolean truncate;
@@ -42,6 +60,18 @@ final class Ledger {
      */
     long durableAt = Long.MAX_VALUE;
 
+    /** When other clients must see it at the latest, if that is later than its end. */
+    long visibleAt;
+
+    /** When its handle was closed. From then on an fsync by any client covers it. */
+    long closedAt = Long.MAX_VALUE;
+
+    /** The process that accepted it has died, so no fsync can tell whether it was lost. */
+    boolean isOrphaned;
+
+    /** The MRC may have lost its size, which a client notices only while the file stays open. */
+    boolean isRolledBack;
+
     Change(int client, byte value, boolean truncate, int from, int to, long begun) {
       this.client = client;
       this.value = value;
@@ -55,6 +85,11 @@ final class Ledger {
       return durableAt != Long.MAX_VALUE;
     }
 
+    /** Whether a successful fsync by its client proves that it is there. */
+    boolean isTracked() {
+      return !atRisk || !(isOrphaned || (isRolledBack && closedAt != Long.MAX_VALUE));
+    }
+
     boolean covers(int unit) {
       return unit >= from && (truncate || unit < to);
     }
@@ -65,7 +100,8 @@ final class Ledger {
 
     /** Who writes again what an OSD has lost sees it in between, too. */
     boolean staysSince(long time, int reader) {
-      return succeeded && ended < time && (durableAt < time || !atRisk || client == reader);
+      boolean isSeen = client == reader ? keepsWrites || !atRisk : visibleAt < time && !atRisk;
+      return succeeded && ended < time && (durableAt < time || isSeen);
     }
 
     /** Zeros that make no file longer. */
@@ -83,7 +119,8 @@ final class Ledger {
   }
 
   long tick() {
-    return ++now;
+    now = clock.getAsLong();
+    return now;
   }
 
   int count() {
@@ -125,6 +162,31 @@ final class Ledger {
     changes.forEach(c -> c.atRisk = true);
   }
 
+  /** The unsynced changes of one client may be lost, or hidden from the others. */
+  void lostBy(int client) {
+    changes.forEach(c -> c.atRisk |= c.client == client);
+  }
+
+  /** The process of a client has died, and its successor does not know of these changes. */
+  void orphan(int client, Predicate<Change> which) {
+    changes.forEach(c -> c.isOrphaned |= c.client == client && which.test(c));
+  }
+
+  /** The MRC has lost what it had not synced. */
+  void rolledBack() {
+    lost();
+    changes.forEach(c -> c.isRolledBack = true);
+  }
+
+  /** An fsync that began at that moment has covered what other clients had closed. */
+  void syncedClosed(long before) {
+    for (Change c : changes) {
+      if (c.closedAt < before && c.succeeded && !c.atRisk) {
+        madeDurable(c);
+      }
+    }
+  }
+
   /** Nobody has lost anything that he was not told of. */
   void madeUp() {
     changes.forEach(c -> c.atRisk = false);
@@ -140,7 +202,7 @@ final class Ledger {
   /** All that a client had been told before that time is there for good. */
   void synced(int client, long before) {
     for (Change c : changes) {
-      if (c.client == client && c.succeeded && c.ended < before) {
+      if (c.client == client && c.succeeded && c.ended < before && c.isTracked()) {
         madeDurable(c);
       }
     }
@@ -185,6 +247,41 @@ final class Ledger {
               + since
               + ", after "
               + changes.stream().filter(c -> c.covers(unit) || c.value == value).toList());
+    }
+  }
+
+  /**
+   * Checks a size that a client has seen at some moment since that time.
+   *
+   * @param atLeast the file had at least so many bytes
+   * @param atMost and at most so many
+   */
+  void checkSizeSeen(long atLeast, long atMost, long since, int reader) {
+    long least = 0;
+    long most = 0;
+    for (Change c : changes) {
+      if (c.isHole()) {
+        continue;
+      }
+      long reach = c.to;
+      boolean isCutOff = false;
+      for (Change t : changes) {
+        if (t.truncate && t.ended > c.begun) {
+          reach = Math.min(reach, t.to);
+          isCutOff |= c.ended < t.begun && t.staysSince(since, reader);
+        }
+      }
+      least = Math.max(least, c.staysSince(since, reader) ? reach * UNIT : 0);
+      most = Math.max(most, isCutOff ? 0 : (long) c.to * UNIT);
+    }
+    if (atMost < least || atLeast > most) {
+      throw new AssertionError(
+          "the size is %s %d units since %d, after %s"
+              .formatted(
+                  atMost < least ? "at most" : "at least",
+                  (atMost < least ? atMost : atLeast) / UNIT,
+                  since,
+                  changes));
     }
   }
 

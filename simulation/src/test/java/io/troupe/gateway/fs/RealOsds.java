@@ -12,10 +12,10 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.stream.ObjectRequest;
-import io.troupe.actors.stream.Responder;
 import io.troupe.actors.stream.Transfer;
 import io.troupe.actors.volume.PendingCut;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.volume.SimRefs;
 import io.troupe.osd.replica.SimOsd;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -82,7 +82,7 @@ final class RealOsds extends SimCluster {
           }
         };
     for (OsdId id : ids) {
-      real.add(new SimOsd(id, FILE, events, sim.random, ruleLeftOut));
+      real.add(new SimOsd(id, events, sim.random, ruleLeftOut));
     }
   }
 
@@ -117,7 +117,7 @@ final class RealOsds extends SimCluster {
   /** As it is now; empty where it cannot be read. */
   Optional<byte[]> content(long object) {
     int size = STRIPING.objectSizeBytes();
-    return real.get(STRIPING.columnOf(object)).content(object, size);
+    return real.get(STRIPING.columnOf(object)).content(FILE, object, size);
   }
 
   private void arrive(Runnable message) {
@@ -170,50 +170,8 @@ final class RealOsds extends SimCluster {
               r.kind() != ObjectRequest.Kind.READ
                   ? MemorySegment.ofArray(new byte[r.lengthBytes()]).copyFrom(memory)
                   : MemorySegment.NULL;
-          real(id).transfer(r, payload, new Answer(r, memory, answer));
+          real(id).transfer(r, payload, new TransferAnswer(r, memory, answer));
         });
-  }
-
-  private record Answer(
-      ObjectRequest request, MemorySegment memory, CompletableFuture<Result<Transfer>> to)
-      implements Responder {
-    @Override
-    public boolean begin() {
-      return !to.isDone();
-    }
-
-    @Override
-    public void ok(MemorySegment bytes, long incarnation) {
-      read(bytes, incarnation, 0, 0);
-    }
-
-    @Override
-    public void ok(MemorySegment bytes, long incarnation, long rank) {
-      read(bytes, incarnation, 0, rank);
-    }
-
-    @Override
-    public void read(MemorySegment bytes, long incarnation, int truncateEpoch, long rank) {
-      if (request.kind() == ObjectRequest.Kind.READ && !to.isDone()) {
-        memory.copyFrom(bytes);
-      }
-      to.complete(Result.ok(new Transfer(request.lengthBytes(), incarnation, truncateEpoch, rank)));
-    }
-
-    @Override
-    public void appended(long end, long incarnation) {
-      appended(end, incarnation, 0);
-    }
-
-    @Override
-    public void appended(long end, long incarnation, long rank) {
-      to.complete(Result.ok(new Transfer(request.lengthBytes(), incarnation, end, rank)));
-    }
-
-    @Override
-    public void failed(Errno errno, String detail) {
-      to.complete(Result.failed(errno, detail));
-    }
   }
 
   @Override
@@ -223,23 +181,12 @@ final class RealOsds extends SimCluster {
   }
 
   @Override
-  @SuppressWarnings("unchecked") // each command is answered with what it asks for
   public <T> CompletionStage<Result<T>> askReplica(
       OsdId id,
       FileId file,
       Function<ActorRef<Result<T>>, ReplicaCommand> command,
       Duration limit) {
-    return sent(
-        limit,
-        answer -> {
-          switch (command.apply(nobody())) {
-            case ReplicaCommand.Sync s ->
-                real(id).sync(s.soon(), r -> answer.complete((Result<T>) r));
-            case ReplicaCommand.FindExtents f ->
-                real(id).findExtents(f.fromObject(), r -> answer.complete((Result<T>) r));
-            case ReplicaCommand other -> throw new AssertionError(other);
-          }
-        });
+    return sent(limit, answer -> real(id).tell(file, command.apply(SimRefs.to(answer::complete))));
   }
 
   @Override
@@ -248,8 +195,13 @@ final class RealOsds extends SimCluster {
             ANSWER_WITHIN,
             answer ->
                 real(osd.id)
-                    .truncate(
-                        cut.truncateEpoch(), cut.sizeBytes(), xlocs.first(), answer::complete))
+                    .tell(
+                        FILE,
+                        new ReplicaCommand.Truncate(
+                            cut.truncateEpoch(),
+                            cut.sizeBytes(),
+                            xlocs.first(),
+                            SimRefs.to(answer::complete))))
         .thenApply(
             done -> // The MRC says so of an OSD that is away.
             done instanceof Result.Failed<Done>(Errno errno, String detail) && errno != Errno.ENOSPC

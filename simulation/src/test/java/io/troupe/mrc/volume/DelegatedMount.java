@@ -27,6 +27,8 @@ import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.ports.MrcClock;
 import io.troupe.gateway.ports.NoCluster;
+import io.troupe.simulation.SimEvents;
+import io.troupe.simulation.SimLink;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -44,14 +46,15 @@ import org.apache.pekko.actor.typed.ActorRef;
  * slow to drop it.
  */
 final class DelegatedMount extends NoCluster implements Writes, OuterCache, NewOpens {
-  private static final PartitionId PARTITION = DelegatingMrc.PARTITION;
+  private static final PartitionId PARTITION = SimMrc.PARTITION;
   private static final long ROOT = FileId.ROOT_INODE;
   private static final Duration SECOND = Duration.ofSeconds(1);
   private static final DirectoryView VIEW =
       new DirectoryView(ViewVersion.NONE, List.of(), List.of(), Optional.empty(), Protocol.NEWEST);
 
   private final SimEvents events;
-  private final DelegatingMrc server;
+  private final SimMrc server;
+  private final long file;
   final Holder holder;
   private final Mrc mrc;
   private final ActorRef<SessionEvent> session;
@@ -59,8 +62,7 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache, NewO
   final Backlogs backlogs;
   final ChangeCalls changes;
 
-  /** Nothing comes through before that. */
-  long cutUntil;
+  final SimLink link;
 
   /** Its kernel drops nothing before that, and it does not say that it has. */
   long stuckUntil;
@@ -72,10 +74,12 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache, NewO
   int answeredHere;
   int deferred;
 
-  DelegatedMount(long id, SimEvents events, DelegatingMrc server, Set<Rule> rules) {
+  DelegatedMount(long id, SimEvents events, SimMrc server, long file, Set<Rule> rules) {
     this.events = events;
     this.server = server;
-    this.session = SimRefs.to(event -> send(() -> heard(event)));
+    this.file = file;
+    this.link = new SimLink(events);
+    this.session = SimRefs.to(event -> link.send(() -> heard(event)));
     this.holder =
         new Holder(
             new Holder.Around(id, PARTITION.volume(), this, events, events, () -> session, this),
@@ -98,28 +102,12 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache, NewO
 
   // ---- the network
 
-  private void send(Runnable arrives) {
-    send(true, arrives);
-  }
-
-  private void send(boolean mayDouble, Runnable arrives) {
-    int fate = events.random.nextInt(50);
-    for (int i = fate == 0 ? 0 : fate == 1 && mayDouble ? 2 : 1; i > 0; i--) {
-      events.within(
-          events.oneIn(60) ? 1_500 : events.oneIn(6) ? 30 : 2,
-          () -> {
-            if (events.nanos() >= cutUntil) {
-              arrives.run();
-            }
-          });
-    }
-  }
-
   @Override
   public <T> CompletionStage<Result<T>> askVolume(
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
     CompletableFuture<Result<T>> answer = new CompletableFuture<>();
-    VolumeCommand asked = command.apply(SimRefs.to(result -> send(() -> answer.complete(result))));
+    VolumeCommand asked =
+        command.apply(SimRefs.to(result -> link.send(() -> answer.complete(result))));
     VolumeCommand.Asked sent =
         asked instanceof VolumeCommand.RenewTerm c // with room for few
             ? new VolumeCommand.RenewTerm(
@@ -137,7 +125,7 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache, NewO
       deferred += c.changes().size();
     }
     // A connection doubles nothing, and changes count on that: a failure is not remembered.
-    send(!(sent instanceof VolumeCommand.Once), () -> server.ask(sent));
+    link.send(!(sent instanceof VolumeCommand.Once), () -> server.ask(sent));
     events.after(SECOND, () -> answer.complete(Result.failed(Errno.EAGAIN)));
     return answer;
   }
@@ -163,8 +151,7 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache, NewO
   }
 
   CompletionStage<Result<Attributes>> stat() {
-    return counted(reads.attributes(server.file))
-        .thenApply(r -> r.map(this::overlay).map(this::shown));
+    return counted(reads.attributes(file)).thenApply(r -> r.map(this::overlay).map(this::shown));
   }
 
   /** As a kernel does before it changes a name. */
@@ -179,7 +166,7 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache, NewO
   /** Completes with whether it has told nobody. */
   CompletionStage<Result<Boolean>> write(long end) {
     written = Math.max(written, end);
-    return holder.writesAlone(server.file)
+    return holder.writesAlone(file)
         ? counted(CompletableFuture.completedFuture(Result.ok(true)))
         : report(false).thenApply(r -> r.map(a -> false));
   }
@@ -189,11 +176,11 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache, NewO
     FileTime now = FileTime.of(events.instant());
     CompletionStage<Result<Attributes>> told =
         handsBack
-            ? mrc.about(server.file)
+            ? mrc.about(file)
                 .once(
                     PARTITION,
-                    r -> new VolumeCommand.ReportSize(server.file, 0, size, now, false, r, true))
-            : changes.reportSize(server.file, 0, size, now, false);
+                    r -> new VolumeCommand.ReportSize(file, 0, size, now, false, r, true))
+            : changes.reportSize(file, 0, size, now, false);
     return told.thenApply(
         r ->
             r.map(
@@ -205,7 +192,7 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache, NewO
 
   @Override
   public CompletionStage<?> handBack(long inode) {
-    return inode == server.file && written > reported
+    return inode == file && written > reported
         ? report(true)
         : CompletableFuture.completedFuture(Done.DONE);
   }
@@ -240,7 +227,7 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache, NewO
 
   @Override
   public List<Long> files() {
-    return List.of(server.file);
+    return List.of(file);
   }
 
   @Override
@@ -271,7 +258,7 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache, NewO
 
   @Override
   public CompletionStage<Void> recalled(List<Long> subjects, boolean changed) {
-    return subjects.contains(server.file) ? lost(0) : CompletableFuture.completedFuture(null);
+    return subjects.contains(file) ? lost(0) : CompletableFuture.completedFuture(null);
   }
 
   @Override

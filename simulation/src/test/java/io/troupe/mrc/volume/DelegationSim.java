@@ -1,7 +1,5 @@
 package io.troupe.mrc.volume;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -9,23 +7,28 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.delegation.Rule;
 import io.troupe.gateway.succession.Memo;
-import io.troupe.mrc.history.Call;
-import io.troupe.mrc.history.Linearizability;
-import io.troupe.mrc.history.Verdict;
+import io.troupe.simulation.SimEvents;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
-import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -36,9 +39,12 @@ import org.jspecify.annotations.Nullable;
  * has, unless its mount was given up. In half of the seeds mounts defer changes, and one of them is
  * busier than the others; who is given up with a backlog has answered what nobody can promise.
  */
-final class DelegationSim {
+final class DelegationSim implements SimMrc.Cluster {
   private static final long ROOT = FileId.ROOT_INODE;
   private static final List<Name> NAMES = List.of(Name.of("a"), Name.of("b"));
+  private static final StripingPolicy STRIPING = new StripingPolicy(4096, 1);
+  private static final XLocSet XLOCS =
+      new XLocSet(1, List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(9, 9))))));
   private static final int CALLS = 24;
   private static final int DEVICE = FileType.CHARACTER_DEVICE.bits() | 0600;
 
@@ -47,11 +53,18 @@ final class DelegationSim {
   private record Size(long size, long began) {}
 
   private final SimEvents events;
-  private final DelegatingMrc mrc;
+  private final SimMrc mrc;
+  private final long file;
   private final List<DelegatedMount> mounts = new ArrayList<>();
-  private final List<Call<SharedState.Op, Integer>> calls = new ArrayList<>();
+  private final SharedHistory history;
   private final List<Write> writes = new ArrayList<>();
   private final List<Size> sizes = new ArrayList<>();
+
+  /** The file's owners, in the order of their commits. */
+  private final List<Integer> owners = new ArrayList<>(List.of(0));
+
+  /** Holders that the MRC has stopped waiting for at some time. */
+  private final Set<Long> givenUp = new HashSet<>();
 
   /** Of the calls; some seeds are about names, some about the file. */
   private final int aboutNames;
@@ -63,11 +76,15 @@ final class DelegationSim {
 
   DelegationSim(long seed, Set<io.troupe.mrc.delegation.Rule> ofMrcs, Set<Rule> ofMounts) {
     events = new SimEvents(seed);
-    mrc = new DelegatingMrc(events, ofMrcs);
+    history = new SharedHistory(events::moment);
+    VolumePolicy policy = new VolumePolicy(STRIPING, 0755, 0, 0);
+    mrc = new SimMrc(events, policy, (inode, replicas) -> Result.ok(XLOCS), ofMrcs, this);
+    file = mrc.prepareFile("file");
+    mrc.start();
     aboutNames = events.random.nextInt(3) * 45;
     defers = events.oneIn(2);
     for (int id = 1; id <= 3; id++) {
-      mounts.add(new DelegatedMount(id, events, mrc, ofMounts));
+      mounts.add(new DelegatedMount(id, events, mrc, file, ofMounts));
       if (!defers || id == 1 || events.oneIn(3)) { // else it holds nothing, as a Java client
         mounts.getLast().holder.takeFor(mounts.getLast());
       }
@@ -75,7 +92,17 @@ final class DelegationSim {
         mounts.getLast().backlogs.begin(new MemoryShelf(), 0);
       }
     }
-    mrc.givesUp = holder -> isLate |= !mounts.get((int) holder - 1).behind().isEmpty();
+  }
+
+  @Override
+  public void written() {
+    owners.add(mrc.namespace.attributes(file).orThrow().uid());
+  }
+
+  @Override
+  public void givenUp(long holder) {
+    givenUp.add(holder);
+    isLate |= !mounts.get((int) holder - 1).behind().isEmpty();
   }
 
   /**
@@ -110,9 +137,9 @@ final class DelegationSim {
   }
 
   private void check() {
-    assertThat(verdict(calls)).as(this::firstWrong).isEqualTo(Verdict.LINEARIZABLE);
+    history.check();
     for (Write w : writes) {
-      if (!w.wasAlone() || !mrc.givenUp.contains(w.holder())) {
+      if (!w.wasAlone() || !givenUp.contains(w.holder())) {
         for (Size s : sizes) {
           if (s.began() > w.ended() && s.size() < w.size()) {
             throw new AssertionError(s + " is behind " + w);
@@ -122,36 +149,16 @@ final class DelegationSim {
     }
   }
 
-  private static Verdict verdict(List<Call<SharedState.Op, Integer>> history) {
-    return Linearizability.checkEach(
-        op -> op.place() == SharedState.OWNER, new SharedState(), history, 1_000_000);
-  }
-
-  /** The calls up to the first answer that nothing explains. */
-  private String firstWrong() {
-    for (int i = 1; i <= calls.size(); i++) {
-      List<Call<SharedState.Op, Integer>> known = new ArrayList<>(calls.subList(0, i));
-      calls
-          .subList(i, calls.size())
-          .forEach(c -> known.add(Call.unanswered(c.client(), c.operation(), c.began())));
-      if (verdict(known) != Verdict.LINEARIZABLE) {
-        long end = calls.get(i - 1).ended();
-        return calls.stream()
-            .filter(c -> c.began() < end)
-            .map(Call::toString)
-            .collect(Collectors.joining("\n"));
-      }
-    }
-    return "";
-  }
-
   private void fault() {
     DelegatedMount mount = mounts.get(events.random.nextInt(mounts.size()));
     long until = events.nanos() + events.random.nextLong(Duration.ofSeconds(6).toNanos());
     switch (events.random.nextInt(3)) {
-      case 0 -> mount.cutUntil = until;
+      case 0 -> mount.link.cutUntil(until);
       case 1 -> mount.stuckUntil = until;
-      default -> mrc.takeOver();
+      default -> {
+        mrc.kill();
+        mrc.start();
+      }
     }
     events.within(12_000, this::fault);
   }
@@ -198,7 +205,7 @@ final class DelegationSim {
     Name name = Name.of("link" + ++values);
     return mount
         .prepare(List.of(name, Name.of("file")))
-        .thenCompose(seen -> mount.changes.link(mrc.file, ROOT, name))
+        .thenCompose(seen -> mount.changes.link(file, ROOT, name))
         .thenCompose(linked -> mount.changes.unlink(ROOT, name, () -> {}));
   }
 
@@ -252,7 +259,7 @@ final class DelegationSim {
                   SharedState.Kind.SET,
                   SharedState.OWNER,
                   value,
-                  mount.changes.setAttributes(mrc.file, AttributeChange.NONE.withUid(value)))
+                  mount.changes.setAttributes(file, AttributeChange.NONE.withUid(value)))
               .thenAccept(r -> r.map(a -> noKernelIsBehind(mount, value)));
       case 3, 4, 5 ->
           mount
@@ -275,12 +282,12 @@ final class DelegationSim {
 
   /** An owner that a later one of the same batch has replaced was never there. */
   private Done noKernelIsBehind(DelegatedMount author, int owner) {
-    int since = author.holder.isDeferred(mrc.file) ? Integer.MAX_VALUE : mrc.owners.indexOf(owner);
+    int since = author.holder.isDeferred(file) ? Integer.MAX_VALUE : owners.indexOf(owner);
     for (DelegatedMount other : mounts) {
       OptionalInt shown = other.kernelOwner();
       if (!other.equals(author)
           && shown.isPresent()
-          && mrc.owners.lastIndexOf(shown.getAsInt()) < since) {
+          && owners.lastIndexOf(shown.getAsInt()) < since) {
         throw new AssertionError("a kernel shows owner " + shown + " behind " + owner);
       }
     }
@@ -310,14 +317,12 @@ final class DelegationSim {
       SharedState.Op op,
       CompletionStage<Result<T>> call,
       ToIntFunction<Result<T>> answer) {
-    long began = events.moment();
+    Consumer<Integer> answered = history.begin(mount.toString(), op);
     return call.thenApply(
         result -> {
-          calls.add(
-              result instanceof Result.Failed<T> f && f.errno() == Errno.EIO
-                  ? Call.unanswered(mount.toString(), op, began)
-                  : Call.answered(
-                      mount.toString(), op, answer.applyAsInt(result), began, events.moment()));
+          if (!(result instanceof Result.Failed<T> f && f.errno() == Errno.EIO)) {
+            answered.accept(answer.applyAsInt(result));
+          }
           return result;
         });
   }

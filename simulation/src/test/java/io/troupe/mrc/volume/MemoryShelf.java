@@ -3,7 +3,6 @@ package io.troupe.mrc.volume;
 import io.troupe.actors.delegation.Deferred;
 import io.troupe.gateway.backlog.BacklogFile;
 import io.troupe.gateway.backlog.BacklogShelf;
-import io.troupe.lsm.tool.Entry;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -12,7 +11,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /** Backlogs in memory, which outlive a simulated process. */
-final class MemoryShelf implements BacklogShelf, BacklogFile.Codec {
+public final class MemoryShelf implements BacklogShelf, BacklogFile.Codec {
   private record Kept(int partition, BacklogFile file) implements Entry {
     @Override
     public void putBack() {}

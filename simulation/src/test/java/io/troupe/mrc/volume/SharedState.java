@@ -5,15 +5,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the mounts of a {@link DelegationSim} would see of one file system: two names, each with the
- * number of a device or 0, and the owner of a file.
+ * The state that the mounts of a simulation contend for: two names, each with the number of a node
+ * or 0, and the owner of a file.
  */
-final class SharedState implements Model<List<Integer>, SharedState.Op, Integer> {
-  static final int OWNER = 2;
-  static final int DONE = -1;
-  static final int REFUSED = -2;
+public final class SharedState implements Model<List<Integer>, SharedState.Op, Integer> {
+  public static final int OWNER = 2;
+  public static final int DONE = -1;
+  public static final int REFUSED = -2;
 
-  enum Kind {
+  public enum Kind {
     LOOK,
     MAKE,
     REMOVE,
@@ -22,7 +22,7 @@ final class SharedState implements Model<List<Integer>, SharedState.Op, Integer>
     SET
   }
 
-  record Op(Kind kind, int place, int value) {}
+  public record Op(Kind kind, int place, int value) {}
 
   @Override
   public List<Integer> initial() {

@@ -1,12 +1,9 @@
 package io.troupe.osd.replica;
 
-import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
-import io.troupe.actors.errors.Result;
-import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
-import io.troupe.actors.replica.ReplicaExtents;
+import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.Synced;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.Responder;
@@ -22,6 +19,8 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.EnumSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
@@ -30,10 +29,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An OSD with one file: its real core and object store, over a disk and a log in memory that lose
- * what was not synced, fail, are full or stand still. Whoever asks it may wait for ever: after a
- * crash nobody answers. Where it is a {@link SimSet}, what befalls it befalls the master, and
- * another member goes on.
+ * A simulated OSD: the real core of each replica and the real object store, over a disk and a log
+ * in memory that lose what was not synced, fail, are full or stand still. Whoever asks it may wait
+ * for ever: after a crash nobody answers. Where it is a {@link SimSet}, what befalls it befalls the
+ * master, and another member goes on.
  */
 public final class SimOsd {
   /** What happens, and when. */
@@ -52,25 +51,15 @@ public final class SimOsd {
           1 << 20, 0, 1 << 20, Duration.ofSeconds(5), 4, 200, 10, Duration.ofSeconds(3));
 
   private final Set<Ranks.Rule> rules;
-  private final FileId file;
   private final Events events;
   private final Random random;
   private final SimStorage store;
 
-  /** Absent where the file could not be opened: who asks next tries again. */
-  private @Nullable ReplicaCore core;
-
-  private @Nullable FileObjects objects;
-
-  /** Nobody of an earlier one calls back. */
-  private int life;
-
-  private int timers;
+  private final Map<FileId, Replica> replicas = new LinkedHashMap<>();
 
   /** How often its machine was started. */
   private int boots;
 
-  private boolean stopping;
   private boolean restarts;
   private boolean works;
   private boolean standsStill;
@@ -81,11 +70,9 @@ public final class SimOsd {
    * @param id tells whether it is a set
    * @param leftOut the name of a {@link Ranks.Rule} or a {@link SimSet.Rule}, or nothing
    */
-  public SimOsd(OsdId id, FileId file, Events events, Random random, String leftOut)
-      throws IOException {
+  public SimOsd(OsdId id, Events events, Random random, String leftOut) throws IOException {
     this.rules = EnumSet.allOf(Ranks.Rule.class);
     this.rules.removeIf(rule -> rule.name().equals(leftOut));
-    this.file = file;
     this.events = events;
     this.random = random;
     this.store =
@@ -109,29 +96,74 @@ public final class SimOsd {
     return store instanceof SimSet set ? Optional.of(set) : Optional.empty();
   }
 
-  private void begin() {
-    life++;
-    stopping = false;
-    core = null;
-    objects = null;
-    store.hold(false); // a new file may have to be noted first
-    try {
-      objects = store.open(file);
-      core = new ReplicaCore(objects, SETTINGS, new Around(life), rules);
-    } catch (StoreFailure e) {
-      // As an entity that could not read its state, it refuses what comes.
+  /** The entity of one file. */
+  private final class Replica {
+    private final FileId file;
+
+    /** Absent if the file could not be opened: the next request tries again. */
+    private @Nullable ReplicaCore core;
+
+    private @Nullable FileObjects objects;
+
+    /** Counts the cores, so that callbacks of an earlier one are dropped. */
+    private int life;
+
+    private int timers;
+    private boolean stopping;
+
+    Replica(FileId file) {
+      this.file = file;
     }
-    store.hold(true);
-    if (core != null) {
-      core.begin();
+
+    void forget() {
+      life++;
+      stopping = false;
+      core = null;
+      objects = null;
+    }
+
+    void begin() {
+      forget();
+      store.hold(false); // a new file may have to be noted first
+      try {
+        objects = store.open(file);
+        core = new ReplicaCore(objects, SETTINGS, new Around(this, life), rules);
+      } catch (StoreFailure e) {
+        // As an entity that could not read its state, it refuses what comes.
+      }
+      store.hold(true);
+      if (core != null) {
+        core.begin();
+      }
+    }
+
+    void stop() {
+      if (core != null) {
+        stopping = true;
+        core.stop();
+      }
+    }
+
+    /** Ends a core that was told to stop and has finished its work. */
+    void leaveIfAtRest() {
+      if (stopping && core != null && core.isAtRest()) {
+        core.left();
+        if (restarts) {
+          forget();
+        } else {
+          begin();
+        }
+      }
     }
   }
 
   /** What the core leaves to others. */
   private final class Around implements ReplicaCore.Surroundings {
+    private final Replica replica;
     private final int mine;
 
-    Around(int mine) {
+    Around(Replica replica, int mine) {
+      this.replica = replica;
       this.mine = mine;
     }
 
@@ -140,8 +172,8 @@ public final class SimOsd {
     }
 
     private void run(Consumer<ReplicaCore> event) {
-      if (mine == life && core != null) {
-        event.accept(core);
+      if (mine == replica.life && replica.core != null) {
+        event.accept(replica.core);
         goOn();
       }
     }
@@ -173,11 +205,11 @@ public final class SimOsd {
 
     @Override
     public void wakeAfter(Duration delay) {
-      int timer = ++timers;
+      int timer = ++replica.timers;
       events.after(
           delay,
           () -> {
-            if (timer == timers) {
+            if (timer == replica.timers) {
               run(ReplicaCore::due);
             }
           });
@@ -191,7 +223,7 @@ public final class SimOsd {
     @Override
     public void failed(Throwable why) {
       events.lost();
-      soon(c -> end());
+      soon(c -> replica.stop());
     }
 
     @Override
@@ -206,18 +238,16 @@ public final class SimOsd {
       losePower();
       return;
     }
-    if (stopping && core != null && core.isAtRest()) {
-      core.left();
-      if (restarts) {
-        restarts = false;
-        try {
-          store.stop();
-        } catch (IOException e) { // an injected fault: it ends without a mark
-          crash(false);
-          return;
-        }
+    replicas.values().forEach(Replica::leaveIfAtRest);
+    if (restarts && replicas.values().stream().allMatch(r -> r.core == null)) {
+      restarts = false;
+      try {
+        store.stop();
+      } catch (IOException e) { // an injected fault: it ends without a mark
+        crash(false);
+        return;
       }
-      begin();
+      replicas.values().forEach(Replica::begin);
     }
     if (!works) {
       works = true;
@@ -248,36 +278,44 @@ public final class SimOsd {
 
   // ---- what it is asked
 
-  private void take(ReplicaRequest request) {
-    if (core == null) {
-      begin();
+  private void take(FileId file, ReplicaRequest request) {
+    Replica replica = replicas.computeIfAbsent(file, Replica::new);
+    if (replica.core == null && restarts) {
+      return; // the process is shutting down
     }
-    if (core == null) {
+    if (replica.core == null) {
+      replica.begin();
+    }
+    if (replica.core == null) {
       request.refuse(Errno.EIO, "the replica cannot be read");
     } else {
-      core.take(request);
+      replica.core.take(request);
     }
     goOn();
   }
 
   public void transfer(ObjectRequest request, MemorySegment payload, Responder answer) {
-    take(new ReplicaRequest.Transfer(new ObjectTask(request, payload, answer)));
+    take(request.file(), new ReplicaRequest.Transfer(new ObjectTask(request, payload, answer)));
   }
 
-  public void sync(boolean soon, Consumer<Result<Synced>> answer) {
+  public void tell(FileId file, ReplicaCommand command) {
     take(
-        new ReplicaRequest.Sync(
-            soon,
-            r -> answer.accept(r.map(s -> new Synced(s.incarnation(), boots, s.takesRewrites())))));
+        file,
+        switch (command) {
+          case ReplicaCommand.Sync c ->
+              new ReplicaRequest.Sync(c.soon(), r -> c.replyTo().tell(r.map(this::withBoot)));
+          case ReplicaCommand.Truncate c ->
+              new ReplicaRequest.Truncate(
+                  c.truncateEpoch(), c.sizeBytes(), c.location(), c.replyTo()::tell);
+          case ReplicaCommand.FindExtents c ->
+              new ReplicaRequest.FindExtents(c.fromObject(), c.replyTo()::tell);
+          case ReplicaCommand.Delete c -> new ReplicaRequest.Delete(c.replyTo()::tell);
+          default -> throw new AssertionError("not simulated: " + command);
+        });
   }
 
-  public void truncate(
-      int epoch, long sizeBytes, ReplicaLocation location, Consumer<Result<Done>> answer) {
-    take(new ReplicaRequest.Truncate(epoch, sizeBytes, location, answer));
-  }
-
-  public void findExtents(long fromObject, Consumer<Result<ReplicaExtents>> answer) {
-    take(new ReplicaRequest.FindExtents(fromObject, answer));
+  private Synced withBoot(Synced synced) {
+    return new Synced(synced.incarnation(), boots, synced.takesRewrites());
   }
 
   // ---- what befalls it
@@ -295,8 +333,7 @@ public final class SimOsd {
   private void crash(boolean losesPower) {
     restarts = false;
     events.lost();
-    life++;
-    core = null;
+    replicas.values().forEach(Replica::forget);
     try {
       if (losesPower) {
         boots++;
@@ -307,22 +344,25 @@ public final class SimOsd {
     } catch (IOException e) {
       throw new AssertionError("the store does not start any more", e);
     }
-    begin();
+    replicas.values().forEach(Replica::begin);
     goOn();
   }
 
   /** Nobody has used it lately, and it stops in order: the next one has to find out all. */
   public void end() {
-    if (core != null) {
-      stopping = true;
-      core.stop();
+    if (isServing()) {
+      replicas.values().forEach(Replica::stop);
       goOn();
     }
   }
 
+  private boolean isServing() {
+    return replicas.values().stream().anyMatch(r -> r.core != null);
+  }
+
   /** Its process ends in order, and starts again. */
   public void restart() {
-    restarts = core != null;
+    restarts = isServing();
     end();
   }
 
@@ -351,10 +391,12 @@ public final class SimOsd {
   // ---- what is there
 
   /** The content of an object, durable or not; empty where it cannot be read. */
-  public Optional<byte[]> content(long object, int length) {
-    if (objects == null) {
-      begin();
+  public Optional<byte[]> content(FileId file, long object, int length) {
+    Replica replica = replicas.computeIfAbsent(file, Replica::new);
+    if (replica.objects == null) {
+      replica.begin();
     }
+    FileObjects objects = replica.objects;
     if (objects == null) {
       return Optional.empty();
     }

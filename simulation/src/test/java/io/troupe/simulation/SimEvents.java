@@ -1,4 +1,4 @@
-package io.troupe.mrc.volume;
+package io.troupe.simulation;
 
 import io.troupe.gateway.io.Timer;
 import java.time.Clock;
@@ -7,40 +7,49 @@ import java.time.Instant;
 import java.time.ZoneId;
 import java.time.ZoneOffset;
 import java.util.Comparator;
+import java.util.List;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** What happens in a simulation, in the order of a time that passes only so. */
-final class SimEvents extends Clock implements Timer {
+public final class SimEvents extends Clock implements Timer {
+  private static final boolean TRACES = Boolean.getBoolean("trace");
+
   private record Due(long nanos, long number, Runnable action) {}
 
-  final SplittableRandom random;
+  public final SplittableRandom random;
   private final Queue<Due> due =
       new PriorityQueue<>(Comparator.comparingLong(Due::nanos).thenComparingLong(Due::number));
   private long numbers;
   private long nanos;
 
-  SimEvents(long seed) {
+  public SimEvents(long seed) {
     random = new SplittableRandom(seed);
   }
 
-  boolean oneIn(int n) {
+  public boolean oneIn(int n) {
     return random.nextInt(n) == 0;
   }
 
+  public <T> T oneOf(List<T> choices) {
+    return choices.get(random.nextInt(choices.size()));
+  }
+
   /** No two are the same. */
-  long moment() {
+  public long moment() {
     return ++numbers;
   }
 
   /** Some time within so many milliseconds. */
-  void within(int millis, Runnable action) {
+  public void within(int millis, Runnable action) {
     after(Duration.ofNanos(random.nextLong(millis * 1_000_000L)), action);
   }
 
-  void runUntil(BooleanSupplier isOver, Duration limit) {
+  public void runUntil(BooleanSupplier isOver, Duration limit) {
     while (!isOver.getAsBoolean()) {
       Due next = due.remove();
       nanos = next.nanos();
@@ -48,6 +57,15 @@ final class SimEvents extends Clock implements Timer {
         throw new AssertionError("not over after " + limit);
       }
       next.action().run();
+    }
+  }
+
+  /** Prints a line with the simulated time if the test runs with {@code -Dtrace=true}. */
+  public void trace(Object... words) {
+    if (TRACES) {
+      System.out.printf(
+          "%10.6f %s%n",
+          nanos / 1e9, Stream.of(words).map(String::valueOf).collect(Collectors.joining(" ")));
     }
   }
 

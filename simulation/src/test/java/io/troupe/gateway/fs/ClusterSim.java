@@ -1,0 +1,240 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.mrc.volume.SimMrc;
+import io.troupe.osd.replica.SimOsd;
+import io.troupe.osd.store.SimSet;
+import io.troupe.simulation.SimEvents;
+import io.troupe.simulation.SimLink;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
+import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
+/**
+ * A whole cluster on one thread and one simulated clock: the real client on two or three machines
+ * ({@link SimMount}), the real MRC ({@link SimMrc}) and three real OSDs or replica sets ({@link
+ * SimOsd}). The seed decides the {@link Scenario}, the {@link Workload}, the {@link Faults} and the
+ * fate of each message. {@link SystemCalls} checks every answer against the {@link Promises}:
+ *
+ * <ul>
+ *   <li>Coherence: the next call through any mount sees the names, sizes and content that a call
+ *       through another mount has returned.
+ *   <li>Durability: no crash loses what an fsync has acknowledged.
+ *   <li>Liveness: every call returns, and none fails unless a fault was injected.
+ * </ul>
+ *
+ * <p>{@code -Dseed=N -Dtrace=true} repeats a run and prints its calls, messages and faults.
+ */
+final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
+  private static final int OBJECT_BYTES = 4096;
+  private static final Duration LIMIT = Duration.ofMinutes(30);
+
+  /**
+   * What a run has done. Two runs of one seed have equal results.
+   *
+   * @param moments counts all events and calls
+   */
+  record Counts(int calls, int errors, int fsyncs, int faults, long moments, long nanos) {}
+
+  final SimEvents events;
+  final SafetyRules rules;
+  final Scenario scenario;
+  final Promises promises;
+  final DirectoryView view;
+  final SimMrc mrc;
+  final List<SimOsd> osds = new ArrayList<>();
+  final List<SimMount> mounts = new ArrayList<>();
+  final List<Long> sharedFiles;
+
+  /** The directory of the small files. */
+  final long directory;
+
+  final Workload workload;
+  final Faults faults;
+  private final List<OsdId> osdIds = new ArrayList<>();
+  private final long[] osdDownUntilNanos = new long[Scenario.OSDS];
+  private final SimLink mrcLink;
+  private int calls;
+  private int errors;
+  private int fsyncs;
+
+  /**
+   * Makes one.
+   *
+   * @param coversTakeOver see {@link Promises}
+   */
+  ClusterSim(long seed, SafetyRules rules, boolean coversTakeOver) throws IOException {
+    this.events = new SimEvents(seed);
+    this.rules = rules;
+    this.scenario = Scenario.draw(events);
+    this.promises = new Promises(events, coversTakeOver);
+    this.mrcLink = new SimLink(events);
+    Random disks = new Random(events.random.nextLong());
+    for (int i = 0; i < Scenario.OSDS; i++) {
+      osdIds.add(i < scenario.sets() ? OsdId.ofSet(i + 1) : new OsdId(new UUID(1, i)));
+      osds.add(new SimOsd(osdIds.getLast(), this, disks, rules.disabled()));
+    }
+    StripingPolicy striping = new StripingPolicy(OBJECT_BYTES, scenario.stripeWidth());
+    VolumePolicy policy = new VolumePolicy(striping, 0755, 0, 0).with(scenario.durability());
+    this.view = viewOf(policy);
+    this.mrc = new SimMrc(events, policy, (i, copies) -> place(i, striping), rules.ofMrc(), this);
+    this.sharedFiles = List.of(mrc.prepareFile("shared-0"), mrc.prepareFile("shared-1"));
+    this.directory =
+        mrc.prepare(n -> n.makeDirectory(FileId.ROOT_INODE, Name.of("small"), 0755, Caller.ROOT))
+            .inode();
+    for (SimMount.Kind kind : scenario.mounts()) {
+      mounts.add(new SimMount(mounts.size(), kind, this));
+    }
+    this.workload = new Workload(this);
+    this.faults = new Faults(this);
+  }
+
+  private static DirectoryView viewOf(VolumePolicy policy) {
+    PartitionRecord partition = PartitionRecord.first(List.of(new NodeId(new UUID(2, 2))));
+    VolumeRecord volume =
+        new VolumeRecord(
+            SimMrc.PARTITION.volume(),
+            "simulated",
+            policy,
+            List.of(partition),
+            VolumeRecord.State.ACTIVE);
+    return new DirectoryView(
+        ViewVersion.NONE, List.of(), List.of(volume), Optional.empty(), Protocol.NEWEST);
+  }
+
+  private Result<XLocSet> place(long inode, StripingPolicy striping) {
+    List<OsdId> columns =
+        IntStream.range(0, striping.width())
+            .mapToObj(column -> osdIds.get(Math.floorMod(inode + column, Scenario.OSDS)))
+            .toList();
+    return Result.ok(new XLocSet(1, List.of(new ReplicaLocation(striping, columns))));
+  }
+
+  Counts run() {
+    events.trace(scenario);
+    if (scenario.isNetworkReliable()) {
+      repairNetwork();
+    }
+    mrc.start();
+    mounts.forEach(workload::start);
+    events.runUntil(workload::isDone, LIMIT);
+    faults.stop();
+    repairNetwork();
+    if (events.oneIn(2)) {
+      readEverything();
+    }
+    faults.blackout();
+    events.runUntil(workload::isDone, LIMIT);
+    readEverything();
+    promises.names.check();
+    return new Counts(calls, errors, fsyncs, faults.count(), events.moment(), events.nanos());
+  }
+
+  private void repairNetwork() {
+    mrcLink.makeReliable();
+    mounts.forEach(mount -> mount.link.makeReliable());
+    osds.forEach(osd -> osd.set().ifPresent(SimSet::mendWays));
+  }
+
+  private void readEverything() {
+    AtomicBoolean isDone = new AtomicBoolean();
+    workload.readEverything(events.oneOf(mounts), () -> isDone.set(true));
+    events.runUntil(isDone::get, LIMIT);
+  }
+
+  void returned(Result<?> result) {
+    calls++;
+    errors += result instanceof Result.Failed<?> f && f.errno() == Errno.EIO ? 1 : 0;
+    faults.afterCall();
+  }
+
+  void fsynced() {
+    fsyncs++;
+  }
+
+  // ---- OSDs
+
+  Optional<SimOsd> runningOsd(OsdId id) {
+    int index = osdIds.indexOf(id);
+    return events.nanos() < osdDownUntilNanos[index]
+        ? Optional.empty()
+        : Optional.of(osds.get(index));
+  }
+
+  void crashOsd(int index, Consumer<SimOsd> crash, long downUntilNanos) {
+    osdDownUntilNanos[index] = downUntilNanos;
+    crash.accept(osds.get(index));
+  }
+
+  /** A message has arrived at the machine of an OSD. */
+  void deliver(OsdId osd, FileId file, ReplicaCommand command) {
+    events.trace("    OSD", osd, file.inode(), command);
+    runningOsd(osd).ifPresent(o -> o.tell(file, command));
+  }
+
+  @Override
+  public void soon(Runnable event) {
+    events.within(events.oneIn(30) ? 50 : 1, event);
+  }
+
+  @Override
+  public void after(Duration delay, Runnable event) {
+    events.after(delay, event);
+  }
+
+  @Override
+  public void lost() {
+    events.trace("an OSD loses unsynced data");
+    promises.osdLostData();
+  }
+
+  // ---- the MRC
+
+  @Override
+  public void tellReplica(OsdId osd, FileId file, ReplicaCommand command) {
+    mrcLink.send(() -> deliver(osd, file, command));
+  }
+
+  @Override
+  public void givenUp(long holder) {
+    for (SimMount mount : mounts) {
+      if (mount.isHolder(holder)) {
+        events.trace("the MRC gives up", mount);
+        promises.givenUp(mount);
+      }
+    }
+  }
+
+  @Override
+  public void sessionExpired() {
+    promises.opensExpired();
+  }
+
+  @Override
+  public void graceOver() {
+    promises.opensExpired();
+  }
+}

@@ -1,0 +1,149 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.osd.replica.SimOsd;
+import io.troupe.simulation.SimEvents;
+import java.util.List;
+
+/**
+ * Injects the faults of a {@link ClusterSim}, alone and several at the same instant, and tells the
+ * {@link Promises} what each may cost. Most follow closely on a call, when its data is unsynced.
+ */
+final class Faults {
+  private static final int MAX_FAULTS = 8;
+
+  /** Longer than a delegation's term, and shorter than a session's time-out. */
+  private static final int MAX_OUTAGE_MILLIS = 6_000;
+
+  /** What can go wrong. */
+  enum Kind {
+    KILL_MOUNT,
+    MOUNT_LOSES_POWER,
+    CUT_OFF_MOUNT,
+    STALL_KERNEL,
+    KILL_OSD,
+    OSD_LOSES_POWER,
+    /** An orderly restart, idle replicas that stop, or the loss of a member of a set. */
+    DISTURB_OSD,
+    KILL_MRC,
+    MRC_LOSES_POWER
+  }
+
+  private final ClusterSim cluster;
+  private final SimEvents events;
+  private final Promises promises;
+  private int count;
+  private boolean areOver;
+
+  Faults(ClusterSim cluster) {
+    this.cluster = cluster;
+    this.events = cluster.events;
+    this.promises = cluster.promises;
+  }
+
+  int count() {
+    return count;
+  }
+
+  /** Called whenever a call has returned. */
+  void afterCall() {
+    if (events.oneIn(cluster.scenario.callsPerFault())) {
+      events.within(events.oneIn(3) ? 300 : 10, this::strike);
+    }
+  }
+
+  void stop() {
+    areOver = true;
+  }
+
+  private void strike() {
+    List<Kind> kinds = cluster.scenario.faults();
+    if (areOver || kinds.isEmpty() || count >= MAX_FAULTS) {
+      return;
+    }
+    count++;
+    do {
+      inject(events.oneOf(kinds));
+    } while (events.oneIn(2));
+    if (events.oneIn(4)) {
+      events.within(3_000, this::strike); // during the recovery
+    }
+  }
+
+  private void inject(Kind kind) {
+    SimMount mount = events.oneIn(2) ? cluster.mounts.getFirst() : events.oneOf(cluster.mounts);
+    int osd = events.random.nextInt(Scenario.OSDS);
+    int outage = events.oneIn(3) ? MAX_OUTAGE_MILLIS : 500;
+    events.trace("FAULT", kind, mount, "OSD", osd);
+    switch (kind) {
+      case KILL_MOUNT -> kill(mount, outage);
+      case MOUNT_LOSES_POWER -> losePower(mount, outage);
+      case CUT_OFF_MOUNT -> {
+        promises.mountIsAway();
+        mount.link.cutUntil(within(MAX_OUTAGE_MILLIS));
+      }
+      case STALL_KERNEL -> mount.stallKernelUntil(within(MAX_OUTAGE_MILLIS));
+      case KILL_OSD -> cluster.crashOsd(osd, SimOsd::kill, within(outage));
+      case OSD_LOSES_POWER -> cluster.crashOsd(osd, SimOsd::losePower, within(outage));
+      case DISTURB_OSD -> disturb(cluster.osds.get(osd));
+      case KILL_MRC -> crashMrc(false, outage);
+      case MRC_LOSES_POWER -> crashMrc(true, outage);
+    }
+  }
+
+  private long within(int millis) {
+    return events.nanos() + events.random.nextLong(millis * 1_000_000L);
+  }
+
+  private void kill(SimMount mount, int outage) {
+    if (mount.kind == SimMount.Kind.CLOSE_TO_OPEN) {
+      losePower(mount, outage); // a Java client has no successor
+    } else if (cluster.workload.isMounted(mount)) {
+      promises.processDied(mount);
+      mount.kill(outage);
+    }
+  }
+
+  private void losePower(SimMount mount, int outage) {
+    promises.machineDied(mount);
+    cluster.workload.machineDied(mount);
+    mount.losePower(outage, () -> cluster.workload.start(mount));
+  }
+
+  private void disturb(SimOsd osd) {
+    if (osd.set().isPresent() && events.oneIn(2)) {
+      osd.set().orElseThrow().troubleMember();
+    } else if (events.oneIn(2)) {
+      osd.restart();
+    } else {
+      osd.end();
+    }
+  }
+
+  private void crashMrc(boolean losesPower, int outage) {
+    if (!losesPower) {
+      cluster.mrc.kill();
+    } else if (cluster.mrc.losePower()
+        && cluster.scenario.durability() == MetadataDurability.INTERVAL) {
+      promises.metadataRolledBack();
+    }
+    events.within(
+        outage,
+        () -> {
+          if (!cluster.mrc.isRunning()) {
+            events.trace("MRC starts");
+            cluster.mrc.start();
+          }
+        });
+  }
+
+  /** All machines lose power at the same instant. */
+  void blackout() {
+    events.trace("FAULT blackout");
+    cluster.mounts.forEach(mount -> losePower(mount, 1));
+    for (int osd = 0; osd < Scenario.OSDS; osd++) {
+      cluster.crashOsd(osd, SimOsd::losePower, events.nanos());
+    }
+    crashMrc(true, 1);
+  }
+}

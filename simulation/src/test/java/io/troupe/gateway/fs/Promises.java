@@ -1,0 +1,153 @@
+package io.troupe.gateway.fs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.fs.Name;
+import io.troupe.mrc.volume.SharedHistory;
+import io.troupe.simulation.SimEvents;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+
+/**
+ * What the programs of a {@link ClusterSim} have been promised, and which faults release the
+ * product from which promise. A fault puts unsynced changes <em>at risk</em>: reads may miss them.
+ * An fsync that succeeds afterwards makes them binding again, so it has to fail if they are lost.
+ * No fault releases a change that an fsync has covered. See {@code docs/limits.md}.
+ */
+final class Promises {
+  final SharedHistory names;
+
+  /** The owner of the first shared file, as the value of unit 0. */
+  final Ledger owner;
+
+  /** The creation of each small file, in the order of their names. */
+  final List<SmallFile> smallFiles = new ArrayList<>();
+
+  private final SimEvents events;
+  private final boolean coversTakeOver;
+  private final Map<Long, Ledger> contents = new LinkedHashMap<>();
+  private final List<Ledger> metadata = new ArrayList<>();
+  private boolean hasBeenAway;
+  private boolean mayLoseOpens;
+
+  /** A file that is created once, under a name of its own, and never removed. */
+  record SmallFile(Name name, long inode, Ledger existence, Ledger.Change creation) {}
+
+  /**
+   * Makes one.
+   *
+   * @param coversTakeOver an fsync covers the writes that an earlier process of the mount accepted
+   */
+  Promises(SimEvents events, boolean coversTakeOver) {
+    this.events = events;
+    this.coversTakeOver = coversTakeOver;
+    this.names = new SharedHistory(events::moment);
+    this.owner = newMetadata();
+  }
+
+  private Ledger newMetadata() {
+    metadata.add(new Ledger(events::moment, false));
+    return metadata.getLast();
+  }
+
+  Ledger content(long inode) {
+    return contents.computeIfAbsent(inode, i -> new Ledger(events::moment, false));
+  }
+
+  private Stream<Ledger> all() {
+    return Stream.concat(contents.values().stream(), metadata.stream());
+  }
+
+  /** Records the start of a create; {@link #created} follows if it succeeds. */
+  SmallFile creating(SimMount mount, Name name) {
+    Ledger existence = newMetadata();
+    return new SmallFile(name, 0, existence, existence.write(mount.number, 0, 1));
+  }
+
+  void created(SmallFile file, long inode) {
+    assertThat(smallFiles).as("files with inode %d", inode).noneMatch(f -> f.inode() == inode);
+    file.existence().ended(file.creation(), true);
+    smallFiles.add(new SmallFile(file.name(), inode, file.existence(), file.creation()));
+  }
+
+  /** An fsync of a file that began at that moment has succeeded. */
+  void synced(SimMount mount, long inode, long began) {
+    Ledger content = content(inode);
+    content.tick();
+    content.synced(mount.number, began);
+    content.syncedClosed(began);
+    for (SmallFile file : smallFiles) {
+      if (file.inode() == inode) {
+        file.existence().tick();
+        file.existence().synced(mount.number, began);
+      }
+    }
+  }
+
+  /** An fsync of the directory of the small files has succeeded. It reports no earlier loss. */
+  void syncedDirectory(SimMount mount, long began) {
+    for (SmallFile file : smallFiles) {
+      if (!file.creation().atRisk) {
+        file.existence().tick();
+        file.existence().synced(mount.number, began);
+      }
+    }
+  }
+
+  // ---- faults
+
+  /** Whether the MRC may have deleted a file that is open but has no name. */
+  boolean mayLoseOpens() {
+    return mayLoseOpens;
+  }
+
+  /** Whether a file was never synced and may have ceased to exist. */
+  boolean mayBeGone(long inode) {
+    return smallFiles.stream()
+        .anyMatch(f -> f.inode() == inode && f.creation().atRisk && !f.creation().isDurable());
+  }
+
+  void osdLostData() {
+    contents.values().forEach(Ledger::lost);
+  }
+
+  void metadataRolledBack() {
+    mayLoseOpens = true;
+    names.freeze();
+    all().forEach(Ledger::rolledBack);
+  }
+
+  /** The MRC no longer waits for the mount: others may miss its changes, or overtake them. */
+  void givenUp(SimMount mount) {
+    mayLoseOpens = true;
+    if (mount.hasBacklog()) {
+      names.freeze();
+    }
+    all().forEach(ledger -> ledger.lostBy(mount.number));
+  }
+
+  void machineDied(SimMount mount) {
+    givenUp(mount);
+    all().forEach(ledger -> ledger.orphan(mount.number, c -> true));
+  }
+
+  void processDied(SimMount mount) {
+    mountIsAway();
+    for (Ledger content : contents.values()) {
+      content.orphan(
+          mount.number, c -> (!coversTakeOver && c.succeeded) || c.closedAt != Long.MAX_VALUE);
+    }
+  }
+
+  void mountIsAway() {
+    hasBeenAway = true;
+  }
+
+  /** The MRC has stopped waiting for a client to claim its opens. */
+  void opensExpired() {
+    mayLoseOpens |= hasBeenAway;
+  }
+}

@@ -1,0 +1,390 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.gateway.content.KeptMemory;
+import io.troupe.gateway.delegation.Holder;
+import io.troupe.gateway.delegation.OuterCache;
+import io.troupe.gateway.io.BoundedIo;
+import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.io.StripedIo;
+import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.succession.Memo;
+import io.troupe.gateway.succession.Succession;
+import io.troupe.mrc.volume.MemoryShelf;
+import io.troupe.mrc.volume.SimMrc;
+import io.troupe.mrc.volume.SimRefs;
+import io.troupe.simulation.SimEvents;
+import io.troupe.simulation.SimLink;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client machine of a {@link ClusterSim}: the real {@link VolumeFileSystem} in a process that may
+ * die, under a model of the kernel. The kernel caches attributes, and after a take-over it sends
+ * the unanswered requests again. The handles, the memos and the backlogs outlive the process, as
+ * they do in the mount's shared memory, but they do not outlive the machine.
+ */
+final class SimMount implements OuterCache {
+  private static final VolumeId VOLUME = SimMrc.PARTITION.volume();
+  private static final Duration REPORT_INTERVAL = Duration.ofSeconds(1);
+  private static final Duration ATTRIBUTE_TIMEOUT = Duration.ofSeconds(1);
+  private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(60);
+  static final Duration CONTENT_TIMEOUT = Duration.ofSeconds(30);
+
+  /** What kind of client runs on the machine. */
+  enum Kind {
+    /** A strict mount that defers changes. */
+    DEFERRING,
+    /** A strict mount that sends each change to the MRC. */
+    STRICT,
+    /** A Java client: it takes no delegations, and is consistent from close to open. */
+    CLOSE_TO_OPEN
+  }
+
+  private record Cached(Attributes attributes, long untilNanos) {}
+
+  final int number;
+  final Kind kind;
+  final SimLink link;
+  private final ClusterSim cluster;
+  private final SimEvents events;
+  private final List<Request<?>> requests = new ArrayList<>();
+  private final Map<Long, Succession.Inherited> handles = new LinkedHashMap<>();
+  private final Map<Long, Cached> attributes = new HashMap<>();
+  private MemoryShelf shelf = new MemoryShelf();
+
+  /** The process that serves the kernel's requests, or that served them last. */
+  private Client server;
+
+  /** The process that is taking over from a dead server. */
+  private @Nullable Client successor;
+
+  private int processes;
+  private int boots;
+  private int kills;
+  private long ownChanges;
+  private long stuckUntilNanos;
+
+  SimMount(int number, Kind kind, ClusterSim cluster) {
+    this.number = number;
+    this.kind = kind;
+    this.cluster = cluster;
+    this.events = cluster.events;
+    this.link = new SimLink(events);
+    this.server = new Client();
+  }
+
+  /** One process of the client. */
+  private final class Client {
+    final SimPorts ports = new SimPorts(cluster, link);
+    final ActorRef<SessionEvent> session =
+        SimRefs.session(
+            "mount-" + number + "-" + ++processes, event -> ports.receive(() -> heard(event)));
+    final HolderSetup holder =
+        new HolderSetup(events.random.nextLong() | 1, cluster.rules.ofHolders());
+    final VolumeFileSystem fs;
+
+    Client() {
+      Retry retry = new Retry(ports, CONTENT_TIMEOUT, Duration.ofMinutes(10));
+      Mrc mrc = new Mrc(ports, new Retry(ports, METADATA_TIMEOUT), MetadataDurability.INTERVAL);
+      fs =
+          new VolumeFileSystem(
+              VOLUME,
+              ports,
+              mrc.of(VOLUME),
+              new StripedIo(new BoundedIo(ports, retry)),
+              retry,
+              session,
+              events,
+              cluster.rules.ofContent(),
+              new KeptMemory(cluster.scenario.unsyncedMemoryBytes(), CONTENT_TIMEOUT, ports),
+              holder);
+      if (kind != Kind.CLOSE_TO_OPEN) {
+        fs.offerDelegations();
+        fs.keepBacklogsIn(shelf, kind == Kind.DEFERRING);
+        fs.delegations().takeFor(SimMount.this);
+      }
+      ports.after(REPORT_INTERVAL, this::report);
+    }
+
+    private void heard(SessionEvent event) {
+      events.trace(SimMount.this, "hears", event);
+      fs.heard(event);
+    }
+
+    private void report() {
+      fs.report();
+      ports.after(REPORT_INTERVAL, this::report);
+    }
+
+    TakeOver succession() {
+      return (TakeOver) fs.succession().orElseThrow();
+    }
+
+    void die() {
+      if (ports.isAlive()) {
+        ports.die();
+        cluster.mrc.sessionDied(session);
+      }
+    }
+  }
+
+  boolean isServing() {
+    return server.ports.isAlive();
+  }
+
+  boolean isHolder(long holder) {
+    return server.holder.id() == holder;
+  }
+
+  /** Whether it has answered changes that the MRC does not have yet. */
+  boolean hasBacklog() {
+    return server.fs.delegations() instanceof Holder h && !h.behind().isEmpty();
+  }
+
+  // ---- requests
+
+  /** A request of the kernel, with the memo that makes a change happen once if it is resent. */
+  private final class Request<T> implements Memo {
+    private final Function<VolumeFileSystem, CompletionStage<Result<T>>> call;
+    private final Consumer<Result<T>> reply;
+    private final List<Runnable> afterwards = new ArrayList<>();
+    private Optional<Note> noted = Optional.empty();
+    private Optional<Note> before = Optional.empty();
+    private boolean isAnswered;
+
+    Request(
+        Function<VolumeFileSystem, CompletionStage<Result<T>>> call, Consumer<Result<T>> reply) {
+      this.call = call;
+      this.reply = reply;
+    }
+
+    void send() {
+      Client to = server;
+      before = noted;
+      afterwards.clear();
+      var unused =
+          during(() -> call.apply(to.fs))
+              .whenComplete((result, failure) -> to.ports.soon(() -> answer(result, failure)));
+    }
+
+    private void answer(Result<T> result, @Nullable Throwable failure) {
+      if (failure != null) {
+        throw new AssertionError(failure);
+      }
+      requests.remove(this);
+      isAnswered = true;
+      afterwards.forEach(Runnable::run);
+      reply.accept(result);
+    }
+
+    @Override
+    public Optional<Note> before() {
+      return before;
+    }
+
+    @Override
+    public void note(Note note) {
+      noted = Optional.of(note);
+    }
+
+    @Override
+    public void afterwards(Runnable action) {
+      if (isAnswered) {
+        action.run();
+      } else {
+        afterwards.add(action);
+      }
+    }
+  }
+
+  /** Sends a request. The reply never comes if the machine dies first. */
+  <T> void call(
+      Function<VolumeFileSystem, CompletionStage<Result<T>>> call, Consumer<Result<T>> reply) {
+    Request<T> request = new Request<>(call, reply);
+    requests.add(request);
+    if (isServing()) {
+      request.send();
+    }
+  }
+
+  /** Runs a step of a program later, unless the machine dies first. */
+  void within(int millis, Runnable action) {
+    int boot = boots;
+    events.within(
+        millis,
+        () -> {
+          if (boot == boots) {
+            action.run();
+          }
+        });
+  }
+
+  // ---- what a process records for its successor, before it replies
+
+  void opened(long handle, long inode) {
+    handles.put(handle, new Succession.Inherited(handle, inode, Optional.empty()));
+  }
+
+  void written(long handle) {
+    Succession.Inherited known = handles.get(handle);
+    Optional<Succession.Written> written = server.succession().unreported(handle);
+    if (known != null && written.isPresent()) {
+      handles.put(handle, new Succession.Inherited(handle, known.inode(), written));
+    }
+  }
+
+  void released(long handle) {
+    handles.remove(handle);
+  }
+
+  // ---- the kernel's cache
+
+  Optional<Attributes> cachedAttributes(long inode) {
+    return Optional.ofNullable(attributes.get(inode))
+        .filter(c -> events.nanos() < c.untilNanos())
+        .map(Cached::attributes);
+  }
+
+  /** Asks for attributes, and caches them for as long as the client allows. */
+  void getAttributes(long inode, Consumer<Result<Attributes>> reply) {
+    long version = ownChanges;
+    call(
+        fs -> fs.getAttributes(inode),
+        (Result<Attributes> result) -> {
+          if (result instanceof Result.Ok<Attributes>(Attributes a) && version == ownChanges) {
+            long valid =
+                Math.min(ATTRIBUTE_TIMEOUT.toNanos(), server.fs.delegations().validNanos(a));
+            attributes.put(inode, new Cached(a, events.nanos() + valid));
+          }
+          reply.accept(result);
+        });
+  }
+
+  /** A change through this mount has returned. */
+  void changed(long inode) {
+    ownChanges++;
+    attributes.remove(inode);
+  }
+
+  @Override
+  public CompletionStage<Void> recalled(List<Long> subjects, boolean changed) {
+    return invalidate(() -> subjects.forEach(attributes::remove));
+  }
+
+  @Override
+  public CompletionStage<Void> lost(int partition) {
+    return invalidate(attributes::clear);
+  }
+
+  private CompletionStage<Void> invalidate(Runnable drop) {
+    CompletableFuture<Void> dropped = new CompletableFuture<>();
+    long delay = Math.max(0, stuckUntilNanos - events.nanos());
+    delay += events.random.nextLong(events.oneIn(16) ? 1_000_000_000 : 5_000_000);
+    (successor == null ? server : successor)
+        .ports.after(
+            Duration.ofNanos(delay),
+            () -> {
+              drop.run();
+              dropped.complete(null);
+            });
+    return dropped;
+  }
+
+  // ---- faults
+
+  /** The kernel invalidates nothing until then. */
+  void stallKernelUntil(long nanos) {
+    stuckUntilNanos = nanos;
+  }
+
+  /** Kills the process, or its successor. Another one takes over within that time. */
+  void kill(int millis) {
+    int kill = ++kills;
+    attributes.clear();
+    server.die();
+    if (successor != null) {
+      successor.die();
+    }
+    Client killed = successor == null ? server : successor;
+    successor = null;
+    within(
+        millis,
+        () -> {
+          if (kill == kills) {
+            killed.ports.disconnect();
+            takeOver();
+          }
+        });
+  }
+
+  private void takeOver() {
+    events.trace(this, "begins a take-over");
+    server.ports.disconnect();
+    Client next = new Client();
+    successor = next;
+    var unused =
+        next.succession()
+            .takeOverAsync(server.succession().identity(), List.copyOf(handles.values()), Map.of())
+            .whenComplete(
+                (result, failure) ->
+                    next.ports.soon(
+                        () -> {
+                          if (failure != null) {
+                            throw new AssertionError(failure);
+                          }
+                          tookOver(next, result);
+                        }));
+  }
+
+  private void tookOver(Client next, Result<List<Long>> result) {
+    events.trace(this, "took over; lost handles:", result);
+    if (result instanceof Result.Failed<?>) {
+      kill(1_000);
+      return;
+    }
+    server = next;
+    successor = null;
+    List.copyOf(requests).forEach(Request::send);
+  }
+
+  /** The machine dies with its programs. It is mounted again within that time. */
+  void losePower(int millis, Runnable mounted) {
+    boots++;
+    server.die();
+    if (successor != null) {
+      successor.die();
+    }
+    successor = null;
+    requests.clear();
+    handles.clear();
+    attributes.clear();
+    shelf = new MemoryShelf();
+    within(
+        millis,
+        () -> {
+          server = new Client();
+          mounted.run();
+        });
+  }
+
+  @Override
+  public String toString() {
+    return "mount " + number;
+  }
+}

@@ -1,0 +1,200 @@
+package io.troupe.gateway.fs;
+
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.Transfer;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.io.ObjectIo;
+import io.troupe.gateway.io.Timer;
+import io.troupe.gateway.ports.NoCluster;
+import io.troupe.mrc.volume.SimRefs;
+import io.troupe.simulation.SimEvents;
+import io.troupe.simulation.SimLink;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * The network and the timer of one client process of a {@link ClusterSim}. After the death of the
+ * process nothing calls it back, but the messages that it has sent may still arrive.
+ */
+final class SimPorts extends NoCluster implements ObjectIo, Timer {
+  /** As {@code troupe.gateway.metadata-attempt}. */
+  private static final Duration VOLUME_TIMEOUT = Duration.ofSeconds(1);
+
+  /** As {@code troupe.gateway.request-timeout}. */
+  private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(5);
+
+  /** After this silence an object stream counts as broken, and its requests are given up. */
+  private static final Duration STREAM_TIMEOUT = Duration.ofSeconds(2);
+
+  private final ClusterSim cluster;
+  private final SimEvents events;
+  private final SimLink link;
+  private boolean isAlive = true;
+  private boolean isConnected = true;
+
+  SimPorts(ClusterSim cluster, SimLink link) {
+    this.cluster = cluster;
+    this.events = cluster.events;
+    this.link = link;
+  }
+
+  boolean isAlive() {
+    return isAlive;
+  }
+
+  void die() {
+    isAlive = false;
+  }
+
+  /** The servers have closed the connections of the dead process: none of its messages arrives. */
+  void disconnect() {
+    isConnected = false;
+  }
+
+  @Override
+  public long nanos() {
+    return events.nanos();
+  }
+
+  @Override
+  public void after(Duration delay, Runnable action) {
+    events.after(delay, ifAlive(action));
+  }
+
+  /** Runs an action within microseconds, as another thread of the process would. */
+  void soon(Runnable action) {
+    after(Duration.ofNanos(events.random.nextInt(50_000)), action);
+  }
+
+  private Runnable ifAlive(Runnable action) {
+    return () -> {
+      if (isAlive) {
+        action.run();
+      }
+    };
+  }
+
+  /** Carries a message from a server to this process. */
+  void receive(Runnable arrives) {
+    link.send(ifAlive(arrives));
+  }
+
+  private void send(boolean mayDuplicate, Runnable arrives) {
+    link.send(
+        mayDuplicate,
+        () -> {
+          if (isConnected) {
+            arrives.run();
+          }
+        });
+  }
+
+  private <T> CompletableFuture<Result<T>> answerWithin(Duration limit, Errno otherwise) {
+    CompletableFuture<Result<T>> answer = new CompletableFuture<>();
+    after(limit, () -> answer.complete(Result.failed(otherwise, "no answer")));
+    return answer;
+  }
+
+  private <T> ActorRef<Result<T>> replyTo(CompletableFuture<Result<T>> answer) {
+    return SimRefs.to(
+        result -> {
+          events.trace("    reply", result);
+          receive(() -> answer.complete(result));
+        });
+  }
+
+  @Override
+  public DirectoryView view() {
+    return cluster.view;
+  }
+
+  @Override
+  public <T> CompletionStage<Result<T>> askVolume(
+      PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
+    CompletableFuture<Result<T>> answer = answerWithin(VOLUME_TIMEOUT, Errno.EAGAIN);
+    VolumeCommand.Asked asked = (VolumeCommand.Asked) command.apply(replyTo(answer));
+    // A connection duplicates nothing, and changes rely on that: a failure is not remembered.
+    send(
+        !(asked instanceof VolumeCommand.Once),
+        () -> {
+          events.trace("    MRC", asked);
+          cluster.mrc.ask(asked);
+        });
+    return answer;
+  }
+
+  @Override
+  public <T> CompletionStage<Result<T>> askFile(
+      FileId file, Function<ActorRef<Result<T>>, FileCommand> command) {
+    CompletableFuture<Result<T>> answer = answerWithin(REQUEST_TIMEOUT, Errno.EAGAIN);
+    FileCommand asked = command.apply(replyTo(answer));
+    send(
+        false,
+        () -> {
+          events.trace("    MRC", file.inode(), asked);
+          cluster.mrc.askFile(file, asked);
+        });
+    return answer;
+  }
+
+  @Override
+  public <T> CompletionStage<Result<T>> askReplica(
+      OsdId osd, FileId file, Function<ActorRef<Result<T>>, ReplicaCommand> command) {
+    return askReplica(osd, file, command, REQUEST_TIMEOUT);
+  }
+
+  @Override
+  public <T> CompletionStage<Result<T>> askReplica(
+      OsdId osd,
+      FileId file,
+      Function<ActorRef<Result<T>>, ReplicaCommand> command,
+      Duration limit) {
+    CompletableFuture<Result<T>> answer = answerWithin(limit, Errno.ETIMEDOUT);
+    ReplicaCommand asked = command.apply(replyTo(answer));
+    send(true, () -> cluster.deliver(osd, file, asked));
+    return answer;
+  }
+
+  @Override
+  public boolean isThere(OsdId osd) {
+    return !link.isCut() && cluster.runningOsd(osd).isPresent();
+  }
+
+  /** An OSD does not begin a request that its client has given up, as in the real streams. */
+  @Override
+  public CompletionStage<Result<Transfer>> transfer(
+      OsdId osd, ObjectRequest request, MemorySegment memory, Duration patience) {
+    Duration limit = patience.compareTo(STREAM_TIMEOUT) < 0 ? patience : STREAM_TIMEOUT;
+    CompletableFuture<Result<Transfer>> answer = answerWithin(limit, Errno.ETIMEDOUT);
+    CompletableFuture<Result<Transfer>> atOsd = new CompletableFuture<>();
+    var unused = atOsd.thenAccept(replyTo(answer)::tell);
+    events.after(limit, () -> atOsd.cancel(false));
+    boolean isRead = request.kind() == ObjectRequest.Kind.READ;
+    MemorySegment payload =
+        isRead
+            ? MemorySegment.NULL
+            : MemorySegment.ofArray(new byte[request.lengthBytes()]).copyFrom(memory);
+    send(
+        false,
+        () -> {
+          events.trace("    OSD", osd, request);
+          cluster
+              .runningOsd(osd)
+              .ifPresent(
+                  o -> o.transfer(request, payload, new TransferAnswer(request, memory, atOsd)));
+        });
+    return answer;
+  }
+}

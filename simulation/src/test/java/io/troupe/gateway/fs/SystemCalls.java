@@ -1,0 +1,487 @@
+package io.troupe.gateway.fs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.actors.volume.RenameMode;
+import io.troupe.mrc.volume.SharedState;
+import io.troupe.simulation.SimEvents;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Deque;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+
+/**
+ * The system calls of the programs on one mount. Each call records in the {@link Promises} what it
+ * changes, and checks what it sees against them. Its continuation runs after a pause.
+ */
+final class SystemCalls {
+  private static final long ROOT = FileId.ROOT_INODE;
+  private static final List<Name> CONTENDED = List.of(Name.of("a"), Name.of("b"));
+  private static final int UNIT = Ledger.UNIT;
+
+  /** The answers for a file that has been deleted. */
+  private static final Set<Errno> GONE = EnumSet.of(Errno.ENOENT, Errno.ESTALE, Errno.EBADF);
+
+  /**
+   * An open file.
+   *
+   * @param opened the moment at which the open began
+   * @param writes those made through this handle
+   */
+  record Handle(long number, long inode, long opened, List<Ledger.Change> writes) {}
+
+  private final ClusterSim cluster;
+  private final SimEvents events;
+  private final Promises promises;
+  private final SimMount mount;
+  private final Consumer<Runnable> pause;
+
+  SystemCalls(ClusterSim cluster, SimMount mount, Consumer<Runnable> pause) {
+    this.cluster = cluster;
+    this.events = cluster.events;
+    this.promises = cluster.promises;
+    this.mount = mount;
+    this.pause = pause;
+  }
+
+  private <T> void call(
+      String what,
+      Function<VolumeFileSystem, CompletionStage<Result<T>>> call,
+      Consumer<Result<T>> reply) {
+    events.trace(mount, what, "at", events.moment());
+    mount.call(call, checked(what, reply));
+  }
+
+  private <T> Consumer<Result<T>> checked(String what, Consumer<Result<T>> reply) {
+    return result -> {
+      events.trace(mount, what, "->", result);
+      try {
+        if (result instanceof Result.Failed<T> f && f.errno() == Errno.EIO) {
+          assertThat(cluster.faults.count()).as("faults that explain EIO").isPositive();
+        }
+        reply.accept(result);
+      } catch (AssertionError e) {
+        throw new AssertionError(mount + ": " + what + " -> " + result + ": " + e.getMessage(), e);
+      }
+      cluster.returned(result);
+    };
+  }
+
+  /** Checks that a call on a file failed for a reason that the faults so far allow. */
+  private void checkFailure(long inode, boolean isOpen, Result<?> result) {
+    if (result instanceof Result.Failed<?> f
+        && f.errno() != Errno.EIO
+        && !(GONE.contains(f.errno()) && mayBeGone(inode, isOpen))) {
+      throw new AssertionError("no fault explains this error");
+    }
+  }
+
+  private boolean mayBeGone(long inode, boolean isOpen) {
+    if (cluster.sharedFiles.contains(inode)) {
+      return false;
+    }
+    return promises.smallFiles.stream().anyMatch(f -> f.inode() == inode)
+        ? promises.mayBeGone(inode)
+        : !isOpen || promises.mayLoseOpens();
+  }
+
+  /** The objects of a deleted file are gone, whatever was synced. */
+  private boolean isDeleted(long inode) {
+    return mayBeGone(inode, true) && !cluster.mrc.exists(inode);
+  }
+
+  // ---- open files
+
+  void open(long inode, Consumer<Optional<Handle>> then) {
+    long began = events.moment();
+    call(
+        "open " + inode,
+        fs -> fs.open(inode, false),
+        (Result<OpenedFile> result) -> {
+          checkFailure(inode, false, result);
+          opened(result, began, then);
+        });
+  }
+
+  private void opened(Result<OpenedFile> result, long began, Consumer<Optional<Handle>> then) {
+    if (result instanceof Result.Ok<OpenedFile>(OpenedFile file)) {
+      long inode = file.attributes().inode();
+      mount.opened(file.handle(), inode);
+      checkSize(file.attributes(), began);
+      Handle handle = new Handle(file.handle(), inode, began, new ArrayList<>());
+      pause.accept(() -> then.accept(Optional.of(handle)));
+    } else {
+      pause.accept(() -> then.accept(Optional.empty()));
+    }
+  }
+
+  void write(Handle handle, int from, int to, Runnable then) {
+    Ledger content = promises.content(handle.inode());
+    Ledger.Change change = content.write(mount.number, from, to);
+    change.visibleAt = mount.kind == SimMount.Kind.CLOSE_TO_OPEN ? Long.MAX_VALUE : 0;
+    handle.writes().add(change);
+    byte[] bytes = new byte[(to - from) * UNIT];
+    Arrays.fill(bytes, change.value);
+    long beganNanos = events.nanos();
+    call(
+        "write " + handle.inode() + " " + from + "-" + to + " value " + change.value,
+        fs -> fs.write(handle.number(), (long) from * UNIT, MemorySegment.ofArray(bytes), false),
+        (Result<Integer> result) -> {
+          Arrays.fill(bytes, (byte) -1); // the kernel reuses its buffer
+          // A write returns even if the MRC has not taken its report before the time-out.
+          change.atRisk |= events.nanos() - beganNanos > SimMount.CONTENT_TIMEOUT.toNanos();
+          content.ended(change, result instanceof Result.Ok<Integer>);
+          mount.written(handle.number());
+          mount.changed(handle.inode());
+          reported(handle, result);
+          pause.accept(then);
+        });
+  }
+
+  /** After an error a program no longer relies on its writes that are at risk. */
+  private void reported(Handle handle, Result<?> result) {
+    checkFailure(handle.inode(), true, result);
+    if (result instanceof Result.Failed<?>) {
+      promises.content(handle.inode()).toldLost(mount.number);
+    }
+  }
+
+  void read(Handle handle, int from, int to, Runnable then) {
+    long since = mount.kind == SimMount.Kind.CLOSE_TO_OPEN ? handle.opened() : events.moment();
+    Deque<byte[]> buffers = new ArrayDeque<>(); // each process has its own
+    call(
+        "read " + handle.inode() + " " + from + "-" + to,
+        fs -> {
+          buffers.push(new byte[(to - from) * UNIT]);
+          Arrays.fill(buffers.element(), (byte) -1);
+          return fs.read(
+              handle.number(), (long) from * UNIT, MemorySegment.ofArray(buffers.element()));
+        },
+        (Result<Integer> result) -> {
+          checkFailure(handle.inode(), true, result);
+          if (result instanceof Result.Ok<Integer>(Integer length) && !isDeleted(handle.inode())) {
+            checkRead(promises.content(handle.inode()), from, buffers.element(), length, since);
+          }
+          pause.accept(then);
+        });
+  }
+
+  private void checkRead(Ledger content, int from, byte[] bytes, int length, long since) {
+    long end = (long) from * UNIT + length;
+    content.checkSizeSeen(
+        length > 0 ? end : 0, length < bytes.length ? end : Long.MAX_VALUE, since, mount.number);
+    for (int at = 0; at < length; at += UNIT) {
+      content.check(from + at / UNIT, bytes[at], since, mount.number);
+      if (bytes[at + UNIT - 1] != bytes[at]) {
+        content.check(from + at / UNIT, bytes[at + UNIT - 1], since, mount.number);
+      }
+    }
+  }
+
+  void fsync(Handle handle, Runnable then) {
+    long began = events.moment();
+    boolean isDataOnly = events.oneIn(2);
+    call(
+        (isDataOnly ? "fdatasync " : "fsync ") + handle.inode(),
+        fs -> isDataOnly ? fs.fdatasync(handle.number()) : fs.fsync(handle.number()),
+        (Result<Done> result) -> {
+          reported(handle, result);
+          if (result instanceof Result.Ok<Done>) {
+            promises.synced(mount, handle.inode(), began);
+            cluster.fsynced();
+          }
+          pause.accept(then);
+        });
+  }
+
+  /** Sends FLUSH and then RELEASE, as the kernel does. */
+  void close(Handle handle, Runnable then) {
+    long began = events.moment();
+    call(
+        "flush " + handle.inode(),
+        fs -> fs.flush(handle.number()),
+        (Result<Done> result) -> {
+          reported(handle, result);
+          if (result instanceof Result.Ok<Done>) {
+            closed(handle, began);
+          }
+          call(
+              "release " + handle.inode(),
+              fs -> fs.release(handle.number()),
+              (Result<Done> released) -> {
+                mount.released(handle.number());
+                reported(handle, released);
+                pause.accept(then);
+              });
+        });
+  }
+
+  private void closed(Handle handle, long began) {
+    for (Ledger.Change write : handle.writes()) {
+      write.closedAt = events.moment();
+      write.visibleAt = Math.min(write.visibleAt, write.closedAt);
+    }
+    if (cluster.scenario.durability() == MetadataDurability.ALWAYS) {
+      Ledger content = promises.content(handle.inode());
+      content.tick();
+      content.synced(mount.number, began);
+    }
+  }
+
+  void truncate(Handle handle, int units, Runnable then) {
+    long inode = handle.inode();
+    Ledger content = promises.content(inode);
+    Ledger.Change change = content.truncate(mount.number, units);
+    call(
+        "truncate " + inode + " " + units,
+        fs -> fs.truncate(inode, (long) units * UNIT),
+        (Result<Attributes> result) -> {
+          checkFailure(inode, true, result);
+          if (result instanceof Result.Ok<Attributes>) {
+            content.ended(change, true); // after an error it may still take effect
+          }
+          mount.changed(inode);
+          pause.accept(then);
+        });
+  }
+
+  // ---- attributes
+
+  void stat(long inode, boolean isOpen, Runnable then) {
+    long began = events.moment();
+    Optional<Attributes> cached = mount.cachedAttributes(inode);
+    if (cached.isPresent()) {
+      events.trace(mount, "stat", inode, "from the kernel's cache", cached);
+      checkAttributes(cached.get(), began);
+      pause.accept(then);
+      return;
+    }
+    // Only the client's answers are linearizable: a kernel drops old ones before the change
+    // returns.
+    Consumer<Integer> owner =
+        inode == ownedFile() ? begin(SharedState.Kind.LOOK, SharedState.OWNER, 0) : uid -> {};
+    events.trace(mount, "stat", inode, "at", began);
+    mount.getAttributes(
+        inode,
+        checked(
+            "stat " + inode,
+            result -> {
+              checkFailure(inode, isOpen, result);
+              if (result instanceof Result.Ok<Attributes>(Attributes a)) {
+                owner.accept(a.uid());
+                checkAttributes(a, began);
+              }
+              pause.accept(then);
+            }));
+  }
+
+  private long ownedFile() {
+    return cluster.sharedFiles.getFirst();
+  }
+
+  private void checkAttributes(Attributes a, long since) {
+    checkSize(a, since);
+    if (a.inode() == ownedFile()) {
+      promises.owner.check(0, (byte) a.uid(), since, mount.number);
+    }
+  }
+
+  private void checkSize(Attributes a, long since) {
+    if (a.isRegular() && !isDeleted(a.inode())) {
+      promises.content(a.inode()).checkSizeSeen(a.sizeBytes(), a.sizeBytes(), since, mount.number);
+    }
+  }
+
+  void chown(Runnable then) {
+    Ledger.Change change = promises.owner.write(mount.number, 0, 1);
+    int uid = Byte.toUnsignedInt(change.value);
+    // A chown that is resent after a take-over is carried out again.
+    Deque<Consumer<Integer>> attempts = new ArrayDeque<>();
+    call(
+        "chown " + uid,
+        fs -> {
+          attempts.push(begin(SharedState.Kind.SET, SharedState.OWNER, uid));
+          return fs.setAttributes(ownedFile(), AttributeChange.NONE.withUid(uid));
+        },
+        (Result<Attributes> result) -> {
+          checkFailure(ownedFile(), false, result);
+          if (result instanceof Result.Ok<Attributes>) {
+            attempts.element().accept(SharedState.DONE);
+            promises.owner.ended(change, true);
+          }
+          mount.changed(ownedFile());
+          pause.accept(then);
+        });
+  }
+
+  // ---- two names that all mounts contend for; the owner of a file identifies it
+
+  private Consumer<Integer> begin(SharedState.Kind kind, int place, int value) {
+    return promises.names.begin(mount.toString(), new SharedState.Op(kind, place, value));
+  }
+
+  private static void answer(Consumer<Integer> history, Result<?> result, Errno refusal) {
+    if (!(result instanceof Result.Failed<?> f)) {
+      history.accept(SharedState.DONE);
+    } else if (f.errno() == refusal) {
+      history.accept(SharedState.REFUSED);
+    }
+  }
+
+  void lookup(int place, Consumer<OptionalLong> then) {
+    long began = events.moment();
+    Consumer<Integer> history = begin(SharedState.Kind.LOOK, place, 0);
+    call(
+        "lookup " + CONTENDED.get(place),
+        fs -> fs.lookup(ROOT, CONTENDED.get(place)),
+        (Result<Attributes> result) -> {
+          if (result instanceof Result.Ok<Attributes>(Attributes a)) {
+            history.accept(a.uid());
+            checkSize(a, began);
+            pause.accept(() -> then.accept(OptionalLong.of(a.inode())));
+          } else {
+            if (isMissing(result)) {
+              history.accept(0);
+            }
+            pause.accept(() -> then.accept(OptionalLong.empty()));
+          }
+        });
+  }
+
+  private static boolean isMissing(Result<?> result) {
+    return result instanceof Result.Failed<?> f && f.errno() == Errno.ENOENT;
+  }
+
+  void create(int place, int uid, Consumer<Optional<Handle>> then) {
+    long began = events.moment();
+    Consumer<Integer> history = begin(SharedState.Kind.MAKE, place, uid);
+    call(
+        "create " + CONTENDED.get(place) + " as " + uid,
+        fs -> fs.create(ROOT, CONTENDED.get(place), 0644, new Caller(uid, 0), true, false),
+        (Result<OpenedFile> result) -> {
+          answer(history, result, Errno.EEXIST);
+          opened(result, began, then);
+        });
+  }
+
+  void unlink(int place, Runnable then) {
+    Consumer<Integer> history = begin(SharedState.Kind.REMOVE, place, 0);
+    call(
+        "unlink " + CONTENDED.get(place),
+        fs -> fs.unlink(ROOT, CONTENDED.get(place)),
+        (Result<Done> result) -> {
+          answer(history, result, Errno.ENOENT);
+          pause.accept(then);
+        });
+  }
+
+  void rename(int place, Runnable then) {
+    Consumer<Integer> history = begin(SharedState.Kind.RENAME, place, 0);
+    Name from = CONTENDED.get(place);
+    call(
+        "rename " + from,
+        fs -> fs.rename(ROOT, from, ROOT, CONTENDED.get(1 - place), RenameMode.REPLACE),
+        (Result<Done> result) -> {
+          answer(history, result, Errno.ENOENT);
+          pause.accept(then);
+        });
+  }
+
+  // ---- small files, each with a name of its own
+
+  void createSmall(Name name, Consumer<Optional<Handle>> then) {
+    long began = events.moment();
+    Promises.SmallFile file = promises.creating(mount, name);
+    call(
+        "lookup " + name,
+        // The kernel looks a name up before it creates it.
+        fs -> fs.lookup(cluster.directory, name),
+        (Result<Attributes> absent) ->
+            call(
+                "create " + name,
+                fs -> fs.create(cluster.directory, name, 0644, Caller.ROOT, true, false),
+                (Result<OpenedFile> result) -> {
+                  if (result instanceof Result.Ok<OpenedFile>(OpenedFile opened)) {
+                    promises.created(file, opened.attributes().inode());
+                  } else if (!file.creation().atRisk) {
+                    checkFailure(ownedFile(), false, result);
+                  }
+                  opened(result, began, then);
+                }));
+  }
+
+  void lookupSmall(Promises.SmallFile file, Runnable then) {
+    long began = events.moment();
+    call(
+        "lookup " + file.name(),
+        fs -> fs.lookup(cluster.directory, file.name()),
+        (Result<Attributes> result) -> {
+          if (result instanceof Result.Ok<Attributes>(Attributes a)) {
+            checkSmall(file, Optional.of(a), began);
+          } else if (isMissing(result)) {
+            checkSmall(file, Optional.empty(), began);
+          }
+          pause.accept(then);
+        });
+  }
+
+  private void checkSmall(Promises.SmallFile file, Optional<Attributes> found, long since) {
+    if (found.isPresent()) {
+      assertThat(found.get().inode()).as("inode of %s", file.name()).isEqualTo(file.inode());
+      checkSize(found.get(), since);
+    } else if (file.creation().staysSince(since)) {
+      throw new AssertionError(file.name() + " is missing since " + since + ": " + file.creation());
+    }
+  }
+
+  void listSmall(Runnable then) {
+    long began = events.moment();
+    call(
+        "list",
+        fs -> fs.readDirectory(cluster.directory, 0, 1_000),
+        (Result<DirectoryPage> result) -> {
+          if (result instanceof Result.Ok<DirectoryPage>(DirectoryPage page) && page.last()) {
+            Map<Name, Attributes> listed = new HashMap<>();
+            page.entries().forEach(entry -> listed.put(entry.name(), entry.attributes()));
+            for (Promises.SmallFile file : promises.smallFiles) {
+              checkSmall(file, Optional.ofNullable(listed.get(file.name())), began);
+            }
+          }
+          pause.accept(then);
+        });
+  }
+
+  void fsyncDirectory(Runnable then) {
+    long began = events.moment();
+    call(
+        "fsync of the directory",
+        fs -> fs.fsyncDirectory(cluster.directory),
+        (Result<Done> result) -> {
+          if (result instanceof Result.Ok<Done>) {
+            promises.syncedDirectory(mount, began);
+          }
+          pause.accept(then);
+        });
+  }
+}

@@ -1,0 +1,404 @@
+package io.troupe.mrc.volume;
+
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.lsm.pekko.RecordChange;
+import io.troupe.mrc.delegation.Rule;
+import io.troupe.mrc.file.SimFiles;
+import io.troupe.mrc.namespace.MapRecords;
+import io.troupe.mrc.namespace.Namespace;
+import io.troupe.mrc.namespace.NamespaceChange;
+import io.troupe.mrc.namespace.Overlay;
+import io.troupe.mrc.namespace.Table;
+import io.troupe.mrc.namespace.Tree;
+import io.troupe.mrc.placement.DirectoryPlacement;
+import io.troupe.mrc.placement.FilePlacement;
+import io.troupe.simulation.SimEvents;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A simulated MRC with one partition: the real {@link ServedPartition} and the real truncates, over
+ * records in memory. A kill keeps every batch that was written; a power loss keeps those that were
+ * synced, and perhaps some more.
+ */
+public final class SimMrc {
+  public static final PartitionId PARTITION = new PartitionId(new VolumeId(new UUID(7, 7)), 0);
+
+  /** How long the failure detector takes to notice a dead client process. */
+  private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
+
+  private static final VolumeSettings SETTINGS =
+      new VolumeSettings(
+          256,
+          10_000,
+          1_000,
+          2,
+          Duration.ofSeconds(10),
+          Duration.ofSeconds(3),
+          Duration.ofSeconds(5),
+          10,
+          10);
+
+  /** The rest of the simulation: the network to the OSDs, and the checks that watch the MRC. */
+  public interface Cluster {
+    /** The message and its reply may be lost. */
+    default void tellReplica(OsdId osd, FileId file, ReplicaCommand command) {
+      throw new AssertionError("there is no OSD " + osd);
+    }
+
+    /** A batch has become visible to readers. */
+    default void written() {}
+
+    /** The MRC has stopped waiting for a holder of delegations. */
+    default void givenUp(long holder) {}
+
+    /** The MRC has dropped the opens of a session that timed out. */
+    default void sessionExpired() {}
+
+    /** After a restart, the MRC no longer waits for clients to report their opens. */
+    default void graceOver() {}
+  }
+
+  private final SimEvents events;
+  private final VolumePolicy policy;
+  private final FilePlacement placement;
+  private final Set<Rule> rules;
+  private final Cluster cluster;
+  private final MapRecords records = new MapRecords();
+  private final List<List<RecordChange>> log = new ArrayList<>();
+  private final Set<ActorRef<SessionEvent>> deadSessions = new HashSet<>();
+  final Namespace namespace = new Namespace(PARTITION, records);
+  private int syncedBatches;
+  private boolean hasServed;
+  private @Nullable Server server;
+
+  /** Makes one with an empty volume; {@link #start} follows. */
+  public SimMrc(
+      SimEvents events,
+      VolumePolicy policy,
+      FilePlacement placement,
+      Set<Rule> rules,
+      Cluster cluster) {
+    this.events = events;
+    this.policy = policy;
+    this.placement = placement;
+    this.rules = rules;
+    this.cluster = cluster;
+    var unused = prepare(n -> n.initialize(policy));
+  }
+
+  /** Changes the volume durably before the first start. */
+  public <T> T prepare(Function<NamespaceChange, Result<T>> change) {
+    Overlay overlay = new Overlay(records);
+    FileTime now = FileTime.of(events.instant());
+    T result =
+        change
+            .apply(new NamespaceChange(PARTITION, overlay, now, i -> placement.place(i, 1)))
+            .orThrow();
+    List<RecordChange> batch = new ArrayList<>();
+    overlay.forEach((table, key, value) -> batch.add(new RecordChange(table.index(), key, value)));
+    append(batch, true);
+    return result;
+  }
+
+  /** Creates a file in the root directory before the first start, and returns its inode. */
+  public long prepareFile(String name) {
+    return prepare(n -> n.createFile(FileId.ROOT_INODE, Name.of(name), 0644, Caller.ROOT, true))
+        .file()
+        .attributes()
+        .inode();
+  }
+
+  private void append(List<RecordChange> batch, boolean syncs) {
+    records.commit(batch);
+    log.add(batch);
+    if (syncs) {
+      syncedBatches = log.size();
+    }
+  }
+
+  public boolean exists(long inode) {
+    return namespace.attributes(inode) instanceof Result.Ok<?>;
+  }
+
+  public void ask(VolumeCommand.Asked command) {
+    if (server != null) {
+      server.served.ask(command);
+    }
+  }
+
+  public void askFile(FileId file, FileCommand command) {
+    if (server != null) {
+      server.files.tell(file, command);
+    }
+  }
+
+  /** The process of a client has died, which the MRC notices later. */
+  public void sessionDied(ActorRef<SessionEvent> session) {
+    deadSessions.add(session);
+    if (server != null) {
+      server.expireIfDead(session);
+    }
+  }
+
+  // ---- faults
+
+  public boolean isRunning() {
+    return server != null;
+  }
+
+  public void start() {
+    server = new Server();
+    server.begin();
+    hasServed = true;
+  }
+
+  /** Kills the process. The batch that it was committing may have reached the log. */
+  public void kill() {
+    if (server != null && events.oneIn(2)) {
+      server.write(false);
+    }
+    server = null;
+  }
+
+  /** Returns whether the log lost any batch. */
+  public boolean losePower() {
+    kill();
+    int written = log.size();
+    syncedBatches =
+        events.oneIn(2) ? syncedBatches : events.random.nextInt(syncedBatches, written + 1);
+    log.subList(syncedBatches, written).clear();
+    Arrays.stream(Table.values()).forEach(table -> records.table(table).clear());
+    log.forEach(records::commit);
+    return syncedBatches < written;
+  }
+
+  /** One run of the MRC's process. */
+  private final class Server implements Surroundings, Batches.Port, SimFiles.Host {
+    private final SimFiles files = new SimFiles(this);
+    private final Set<ActorRef<SessionEvent>> watched = new HashSet<>();
+    private final ServedPartition served =
+        new ServedPartition(
+            PARTITION,
+            SETTINGS,
+            records,
+            placement,
+            DirectoryPlacement.WITH_PARENT,
+            new Always(),
+            events,
+            new Incarnation(new Epoch(1), random()),
+            this,
+            this,
+            rules);
+    private List<RecordChange> underWay = List.of();
+
+    void begin() {
+      served.goBy(policy, Protocol.NEWEST);
+      served.batches().recovered(log.size());
+      if (hasServed) {
+        later(
+            SETTINGS.reopenGrace(),
+            () -> {
+              cluster.graceOver();
+              served.opens().graceOver();
+            });
+      } else {
+        served.opens().graceOver();
+      }
+    }
+
+    /** Readers see a batch a while before the Volume is told that it is committed. */
+    @Override
+    public void commit(VolumeEvent event) {
+      underWay = event.changes();
+      later(
+          someMillis(),
+          () -> {
+            write(event instanceof VolumeCommitted);
+            later(someMillis(), served.batches()::committed);
+          });
+    }
+
+    private Duration someMillis() {
+      return Duration.ofMillis(events.random.nextInt(events.oneIn(20) ? 100 : 4));
+    }
+
+    private void write(boolean syncs) {
+      append(underWay, syncs);
+      underWay = List.of();
+      cluster.written();
+    }
+
+    @Override
+    public Room room() {
+      return Room.THERE;
+    }
+
+    @Override
+    public void holdsChanged() {}
+
+    /**
+     * Deletes the objects once the removal is durable, as the {@link Reaper} does, but tries once.
+     */
+    @Override
+    public void discarded(List<Tree.Garbage> garbage) {
+      later(
+          Duration.ofMillis(events.random.nextInt(2_000)),
+          () ->
+              served.change(
+                  QueuedChange.sync(
+                      synced -> {
+                        if (synced instanceof Result.Ok<Done>) {
+                          garbage.forEach(this::delete);
+                        }
+                      })));
+    }
+
+    private void delete(Tree.Garbage file) {
+      for (OsdId osd : file.xlocs().first().osds()) {
+        tellReplica(osd, fileId(file.inode()), new ReplicaCommand.Delete(nobody()));
+      }
+    }
+
+    private FileId fileId(long inode) {
+      return new FileId(PARTITION.volume(), inode);
+    }
+
+    @Override
+    public void later(Duration pause, Runnable action) {
+      events.after(
+          pause,
+          () -> {
+            if (equals(server)) {
+              List<Long> noted =
+                  namespace.holders().stream().filter(served.grants()::isNoted).toList();
+              action.run();
+              noted.stream().filter(h -> !served.grants().isNoted(h)).forEach(cluster::givenUp);
+            }
+          });
+    }
+
+    @Override
+    public void after(Duration delay, Runnable action) {
+      events.after(
+          delay,
+          () -> {
+            if (equals(server)) {
+              action.run();
+            }
+          });
+    }
+
+    @Override
+    public long nanos() {
+      return events.nanos();
+    }
+
+    @Override
+    public long random() {
+      return events.random.nextLong();
+    }
+
+    @Override
+    public void watch(ActorRef<SessionEvent> session) {
+      watched.add(session);
+      expireIfDead(session);
+    }
+
+    private void expireIfDead(ActorRef<SessionEvent> session) {
+      if (deadSessions.contains(session)) {
+        later(
+            SESSION_TIMEOUT,
+            () -> {
+              if (watched.remove(session)) {
+                cluster.sessionExpired();
+                served.opens().forget(session);
+              }
+            });
+      }
+    }
+
+    @Override
+    public void unwatch(ActorRef<SessionEvent> session) {
+      watched.remove(session);
+    }
+
+    @Override
+    public void tellVolume(VolumeCommand.Asked command) {
+      after(Duration.ZERO, () -> served.ask(command));
+    }
+
+    @Override
+    public void tellReplica(OsdId osd, FileId file, ReplicaCommand command) {
+      cluster.tellReplica(osd, file, command);
+    }
+
+    @Override
+    public <T> ActorRef<T> replyTo(Consumer<T> receiver) {
+      return SimRefs.to(
+          reply -> events.within(1, () -> after(Duration.ZERO, () -> receiver.accept(reply))));
+    }
+
+    @Override
+    public void tellFile(long inode, FileCommand command) {
+      after(Duration.ZERO, () -> files.tell(fileId(inode), command));
+    }
+
+    @Override
+    public <T> CompletionStage<Result<T>> askFile(
+        long inode, Function<ActorRef<Result<T>>, FileCommand> command) {
+      throw new AssertionError("the Volume has no room for the opens of file " + inode);
+    }
+
+    @Override
+    public <T> void ask(
+        int partition,
+        Function<ActorRef<Result<T>>, VolumeCommand.Asked> command,
+        Consumer<Result<T>> answer) {
+      throw new AssertionError("there is no partition " + partition);
+    }
+
+    @Override
+    public void tell(PartitionId other, VolumeCommand.Read read) {
+      throw new AssertionError("there is no partition " + other);
+    }
+
+    @Override
+    public CompletionStage<Result<List<Attributes>>> attributes(
+        PartitionId other, List<Long> inodes) {
+      throw new AssertionError("there is no partition " + other);
+    }
+
+    @Override
+    public <T> ActorRef<T> nobody() {
+      return SimRefs.to(message -> {});
+    }
+  }
+}
