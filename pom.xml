@@ -75,7 +75,7 @@
     <spotless.version>3.1.0</spotless.version>
     <google-java-format.version>1.35.0</google-java-format.version>
 
-    <!-- The JVM flags of the node, needed by its tests too: docs/architecture.md says why each. -->
+    <!-- The JVM flags of the node, needed by its tests too: docs/internals/architecture.md explains each. -->
     <jvm.flags>--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</jvm.flags>
     <!-- Tests are short: the second compiler takes more than it gives. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>

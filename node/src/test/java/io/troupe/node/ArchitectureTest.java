@@ -8,7 +8,7 @@ import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import java.util.Arrays;
 
-/** The arrows between modules, see docs/architecture.md: they never run back. */
+/** Enforces the module dependencies listed in docs/internals/architecture.md. */
 @AnalyzeClasses(packages = "io.troupe", importOptions = ImportOption.DoNotIncludeTests.class)
 final class ArchitectureTest {
   private static final String[] MODULES = {

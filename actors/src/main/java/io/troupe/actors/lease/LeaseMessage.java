@@ -6,8 +6,8 @@ import io.troupe.actors.id.NodeId;
 import java.util.Optional;
 
 /**
- * What participants of a cell say to each other; {@code docs/leases.md} tells the protocol. Each
- * may be lost, repeated, late and out of order. Times are microseconds since 1970.
+ * Messages between the participants of a cell, described in {@code docs/internals/leases.md}. Each
+ * may be lost, duplicated, delayed or reordered. Times are microseconds since 1970.
  */
 public sealed interface LeaseMessage {
   CellId cell();

@@ -8,7 +8,7 @@ import io.troupe.fuse.transport.Request;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** FLUSH: close(2) of a descriptor; answered when what was written is durable. */
+/** FLUSH: close(2) of a descriptor; its data is synced as the volume's durability requires. */
 final class Flush implements Operation {
   private final Session session;
 

@@ -5,8 +5,8 @@
  *
  * <p>{@link io.troupe.lease.flease.LeaseNode} holds all cells of a node. Of one cell, {@link
  * io.troupe.lease.flease.Acceptor} keeps promises and votes, on which safety rests, {@link
- * io.troupe.lease.flease.Proposer} wins, renews and gives up. {@code docs/leases.md} has the
- * argument why no two nodes ever hold a lease at a time.
+ * io.troupe.lease.flease.Proposer} wins, renews and gives up. {@code docs/internals/leases.md} has
+ * the argument why no two nodes ever hold a lease at a time.
  */
 @NullMarked
 package io.troupe.lease.flease;
