@@ -16,15 +16,18 @@ final class EngineWire implements Wire {
   /** No record is longer. */
   private static final int RECORD_BYTES = 17 << 10;
 
-  /** So much goes out at once. */
-  private static final int BATCH_BYTES = 4 * RECORD_BYTES;
+  /** Content type u8, version u16, length of the rest u16 (RFC 8446, section 5.1). */
+  private static final int RECORD_HEADER_BYTES = 5;
+
+  private static final int RECORD_LENGTH_OFFSET = 3;
 
   private final GuardedEngine engine;
   private final Out out;
+  private final int batchBytes;
   private volatile boolean ready;
 
   // Under the lock of this.
-  private final ByteBuffer sealed = ByteBuffer.allocate(BATCH_BYTES);
+  private final ByteBuffer sealed;
   private final List<ByteBuffer> early = new ArrayList<>();
 
   // Of who receives.
@@ -34,6 +37,8 @@ final class EngineWire implements Wire {
   EngineWire(GuardedEngine engine, Out out) {
     this.engine = engine;
     this.out = out;
+    this.batchBytes = out.batchBytes();
+    this.sealed = ByteBuffer.allocate(batchBytes + RECORD_BYTES);
   }
 
   @Override
@@ -58,9 +63,6 @@ final class EngineWire implements Wire {
   private synchronized void seal(ByteBuffer... plain) throws IOException {
     sealed.clear();
     do {
-      if (sealed.remaining() < RECORD_BYTES) {
-        flush();
-      }
       SSLEngineResult result = engine.wrap(plain.length == 0 ? nothing() : plain, sealed);
       if (result.getStatus() != Status.OK) {
         flush();
@@ -70,6 +72,7 @@ final class EngineWire implements Wire {
       if (result.bytesProduced() == 0 && hasRemaining(plain)) {
         throw new SSLException("TLS takes nothing: " + result);
       }
+      flushWholeBatches();
     } while (hasRemaining(plain) || engine.getHandshakeStatus() == HandshakeStatus.NEED_WRAP);
     flush();
     if (ready && !early.isEmpty()) {
@@ -92,6 +95,15 @@ final class EngineWire implements Wire {
     return false;
   }
 
+  /** Carries the rest over to the next batch, so that only the last one of a message is short. */
+  private void flushWholeBatches() throws IOException {
+    while (sealed.position() >= batchBytes) {
+      int end = sealed.position();
+      out.take(sealed.position(0).limit(batchBytes));
+      sealed.limit(end).position(batchBytes).compact();
+    }
+  }
+
   private void flush() throws IOException {
     if (sealed.position() > 0) {
       out.take(sealed.flip());
@@ -108,7 +120,7 @@ final class EngineWire implements Wire {
       gathered.flip();
       boolean more = true;
       try {
-        while (more && gathered.hasRemaining()) {
+        while (more && gathered.hasRemaining() && !awaitsRestOfRecord()) {
           more = open(plain);
         }
       } catch (SSLException e) {
@@ -117,6 +129,23 @@ final class EngineWire implements Wire {
       }
       Pieces.compact(gathered);
     }
+  }
+
+  /**
+   * A record arrives in a dozen datagrams, and asking the engine after each is expensive. The
+   * engine still sees all of the handshake, and any length that it has to refuse, at once.
+   */
+  private boolean awaitsRestOfRecord() {
+    if (!ready || !engine.isEncrypted()) {
+      return false;
+    }
+    if (gathered.remaining() < RECORD_HEADER_BYTES) {
+      return true;
+    }
+    int length =
+        RECORD_HEADER_BYTES
+            + Short.toUnsignedInt(gathered.getShort(gathered.position() + RECORD_LENGTH_OFFSET));
+    return gathered.remaining() < length && length <= RECORD_BYTES;
   }
 
   /** Tells the other side that it is refused, where the engine has a word for that. */

@@ -83,6 +83,11 @@ final class GuardedEngine extends SSLEngine {
     };
   }
 
+  /** Whether the bytes are TLS records, and not passed on unchanged. */
+  boolean isEncrypted() {
+    return state == State.TLS;
+  }
+
   Optional<Bearer> guest() {
     return trust.guest();
   }

@@ -9,7 +9,7 @@ public final class Pieces {
   /** As many as there are, and fit; how many. */
   public static int move(ByteBuffer from, ByteBuffer to) {
     int bytes = Math.min(from.remaining(), to.remaining());
-    to.put(from.slice(from.position(), bytes));
+    to.put(to.position(), from, from.position(), bytes).position(to.position() + bytes);
     from.position(from.position() + bytes);
     return bytes;
   }

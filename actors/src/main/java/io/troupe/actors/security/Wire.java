@@ -12,6 +12,11 @@ public interface Wire {
   /** Takes bytes, in the order of the calls. They are another's again when it returns. */
   interface Out {
     void take(ByteBuffer bytes) throws IOException;
+
+    /** An encrypting wire passes a long message in pieces of exactly this size, and a last one. */
+    default int batchBytes() {
+      return 64 << 10;
+    }
   }
 
   /** Sends all of them, from any thread; what comes before it {@link #isReady} waits for that. */

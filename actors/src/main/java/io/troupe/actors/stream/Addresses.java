@@ -6,8 +6,6 @@ import java.net.DatagramSocket;
 import java.net.Inet6Address;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
-import java.net.NetworkInterface;
-import java.net.SocketException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.UUID;
@@ -39,16 +37,6 @@ final class Addresses {
       throw new IllegalArgumentException("unknown host " + host);
     }
     return a;
-  }
-
-  /** Whether what goes to that {@code number:port} stays here. */
-  static boolean isOfThisHost(String hostPort) {
-    InetAddress a = resolve(hostPort).getAddress();
-    try {
-      return a.isLoopbackAddress() || NetworkInterface.getByInetAddress(a) != null;
-    } catch (SocketException e) {
-      return false;
-    }
   }
 
   static String text(InetSocketAddress a) {

@@ -5,7 +5,6 @@ import io.aeron.ExclusivePublication;
 import io.aeron.Subscription;
 import io.aeron.exceptions.AeronException;
 import io.troupe.actors.directory.StreamEndpoint;
-import io.troupe.actors.security.Security;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
@@ -19,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * requests from the beginning. Except {@link #submit}, all is for the client's one polling thread.
  */
 final class Connection implements OsdLink {
-  private static final int FRAGMENTS_AT_ONCE = 32;
+  private static final int FRAGMENTS_AT_ONCE = 64;
   private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final long ALIVE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -39,7 +38,7 @@ final class Connection implements OsdLink {
   private final PollerIdle poller;
   private final Conversation conversation;
   private final Assembly assembly;
-  private final Security security;
+  private final StreamSettings settings;
   private final int replyStream =
       ThreadLocalRandom.current().nextInt(Frame.FIRST_REPLY_STREAM, Integer.MAX_VALUE);
 
@@ -80,7 +79,7 @@ final class Connection implements OsdLink {
     this.osd = osd;
     this.routing = routing;
     this.poller = poller;
-    this.security = settings.security();
+    this.settings = settings;
     this.conversation =
         new Conversation(
             new Conversation.Identity(
@@ -203,13 +202,15 @@ final class Connection implements OsdLink {
     }
     if (requests == null) {
       ExclusivePublication p = aeron.getExclusivePublication(publicationId);
-      if (p != null) {
-        Sender sender = new Sender(p, server, () -> {});
+      if (p != null && r.sameHost()) {
+        requests = new Sender(p, server, () -> {});
+      } else if (p != null) {
+        DatagramSender sender = r.ownDriver().orElseThrow().sender(p, () -> {});
         requests = sender;
-        if (!r.sameHost() && security.mode().speaksTls()) {
+        if (settings.security().mode().speaksTls()) {
           tunnel =
               Tunnel.connect(
-                  security, new Tunnel.Opening(r.replies(), replyStream), sender, assembly);
+                  settings, new Tunnel.Opening(r.replies(), replyStream), sender, assembly);
           requests = tunnel;
         }
       }

@@ -5,39 +5,55 @@ import java.net.InetSocketAddress;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How much a sender may have on its way to this host: as much more as it is further away, since a
- * fixed window makes a stream the slower the longer a message takes. Losses halve it, for the way
- * or a buffer on it is narrower than that; without any it comes back. Of the driver's thread.
+ * The receive window of one stream: how many bytes its sender may have in flight to this host. The
+ * target grows with the round-trip time, since a fixed window limits the throughput of a long path.
+ * It never exceeds the socket's receive buffer, because a busy peer looks like a distant one and
+ * then sends its whole window in one burst. A loss halves the window, down to one batch, and each
+ * window of data that arrives without loss enlarges it again. Used within the driver's duty cycle.
  */
 final class DistanceWindow implements CongestionControl {
-  /** Less than any system's socket buffer. */
-  static final int NEAREST = 128 << 10;
+  /** Holds one batch of datagrams. */
+  static final int MIN_BYTES = 64 << 10;
 
-  /** So far the nearest window has room for 1 Gbit/s; a driver's own pauses are of that size. */
+  /** Bounds of the window on a local network; the lower one fits any system's socket buffer. */
+  static final int MIN_NEAR_BYTES = 128 << 10;
+
+  static final int MAX_NEAR_BYTES = 1 << 20;
+
+  /** Shorter round trips count as local: a driver's own pauses are of this length. */
   private static final long NEAR_NANOS = TimeUnit.MILLISECONDS.toNanos(4);
 
   private static final long MEASURE_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int MIN_GROWTH_BYTES = MIN_BYTES / 4;
+  private static final long UNKNOWN = -1;
 
-  private final int near;
-  private final int most;
+  private final int minBytes;
+  private final int nearBytes;
+  private final int maxBytes;
   private long askedNanos;
-  private long distanceNanos = NEAR_NANOS;
+  private long roundTripNanos = NEAR_NANOS;
   private boolean measured;
-  private long changedNanos;
   private int window;
 
+  /** The stream position from which the window may grow again. */
+  private long growAt = UNKNOWN;
+
+  /** Gaps before this position were sent before the last reduction, and do not cause another. */
+  private long reducedUntil;
+
   /**
-   * Begins near.
+   * Starts with the window of a local network.
    *
-   * @param termBytes of the stream; half of that is the most that may be on its way
-   * @param bufferBytes of the socket, of which the system needs the larger part for its own
+   * @param termBytes of the stream; Aeron allows half of it to be in flight
+   * @param bufferBytes the socket's SO_RCVBUF, which Linux doubles to cover its own overhead
    */
-  DistanceWindow(int termBytes, int bufferBytes, long now) {
-    this.most = termBytes / 2;
-    this.near = Math.min(most, Math.max(NEAREST, bufferBytes / 4));
-    this.window = near;
+  DistanceWindow(int termBytes, int bufferBytes, DatagramSize datagram, long now) {
+    this.maxBytes = Math.min(termBytes / 2, bufferBytes);
+    this.nearBytes =
+        Math.min(maxBytes, Math.clamp(bufferBytes / 4, MIN_NEAR_BYTES, MAX_NEAR_BYTES));
+    this.minBytes = Math.min(nearBytes, Math.max(MIN_BYTES, 2 * datagram.bytes()));
+    this.window = nearBytes;
     this.askedNanos = now - MEASURE_NANOS;
-    this.changedNanos = now;
   }
 
   @Override
@@ -52,10 +68,10 @@ final class DistanceWindow implements CongestionControl {
 
   @Override
   public void onRttMeasurement(long now, long rttNanos, InetSocketAddress source) {
-    // What queues on the way makes it longer, which must not enlarge the window at once.
-    distanceNanos =
-        measured && rttNanos > distanceNanos
-            ? distanceNanos + (rttNanos - distanceNanos) / 8
+    // Queues on the path lengthen the round trip, which must not enlarge the window at once.
+    roundTripNanos =
+        measured && rttNanos > roundTripNanos
+            ? roundTripNanos + (rttNanos - roundTripNanos) / 8
             : Math.max(NEAR_NANOS, rttNanos);
     measured = true;
   }
@@ -69,15 +85,18 @@ final class DistanceWindow implements CongestionControl {
       long rebuiltFrom,
       long rebuiltTo,
       boolean lost) {
-    if (now - changedNanos > distanceNanos) {
-      int wanted = (int) Math.min(most, near * (distanceNanos / NEAR_NANOS));
-      if (lost) {
-        window = Math.max(NEAREST, window / 2);
-        changedNanos = now;
-      } else if (window < wanted) {
-        window = Math.min(wanted, window + Math.max(NEAREST, window / 4));
-        changedNanos = now;
+    if (lost) {
+      if (rebuiltTo >= reducedUntil) {
+        reducedUntil = Math.max(highest, lastStatus + window);
+        window = Math.max(minBytes, window / 2);
       }
+      growAt = reducedUntil + window;
+    } else if (growAt == UNKNOWN) {
+      growAt = rebuiltTo + window;
+    } else if (rebuiltTo >= growAt) {
+      long target = Math.min(maxBytes, nearBytes * (roundTripNanos / NEAR_NANOS));
+      window = (int) Math.min(target, window + Math.max(MIN_GROWTH_BYTES, window / 4));
+      growAt = rebuiltTo + window;
     }
     return CongestionControl.packOutcome(window, false);
   }
@@ -89,7 +108,7 @@ final class DistanceWindow implements CongestionControl {
 
   @Override
   public int maxWindowLength() {
-    return most;
+    return maxBytes;
   }
 
   @Override

@@ -3,62 +3,56 @@ package io.troupe.actors.stream;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.ClosedChannelException;
+import java.nio.channels.ClosedSelectorException;
 import java.nio.channels.DatagramChannel;
 import java.nio.channels.SelectionKey;
 import java.nio.channels.Selector;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
-import org.agrona.concurrent.IdleStrategy;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Of a media driver's one thread: sleeps that double while there is nothing to do, and end with the
- * next packet or with who sends one. One thread, where nothing else is said.
+ * How a media driver's thread waits. Its sleeps double while there is no work, and a packet or a
+ * call of {@link #wake} ends them. Only that thread calls {@link #idle}; the other methods are
+ * thread-safe.
  */
-final class DriverIdle implements IdleStrategy, AutoCloseable {
-  /** Each asks the system for packets of every socket. */
-  private static final int SPINS = 2;
+final class DriverIdle implements AutoCloseable {
+  /** Cycles without work before a sleep: Aeron reports a gap two cycles after it has seen it. */
+  static final int SPINS = 1;
 
-  /** What a selector can wait at least. */
+  /** The shortest time that a selector can wait. */
   private static final long MILLI = TimeUnit.MILLISECONDS.toNanos(1);
 
-  /** Bytes in one look, after which more of them come better together than each at once. */
-  private static final int BULK = 16 << 10;
-
-  /** Times in a row that a packet may be there and bring no work. */
-  private static final int BARREN = 10;
+  /** How often in a row a readable socket may bring no work before the thread sleeps anyway. */
+  private static final int MAX_FUTILE_WAKEUPS = 10;
 
   private final AtomicInteger remotePeers;
-  private final Runnable heard;
-  private final long shortest;
-  private final long longest;
+  private final long shortestNanos;
+  private final long longestNanos;
   private final Selector selector;
   private volatile @Nullable Thread thread;
   private volatile boolean selects;
   private volatile boolean woken;
   private int tries;
-  private int barren;
-  private boolean bulk;
-  private long sleep;
+  private int futileWakeups;
+  private long sleepNanos;
 
   /**
-   * @param remotePeers whose packets have to be noticed at once
-   * @param heard called after there was work, while there are any
-   * @param shortest sleep in nanoseconds
-   * @param longest one
+   * Opens a selector.
+   *
+   * @param remotePeers the number of UDP connections; while there are any, a packet ends each sleep
    */
-  DriverIdle(AtomicInteger remotePeers, Runnable heard, long shortest, long longest) {
+  DriverIdle(AtomicInteger remotePeers, long shortestNanos, long longestNanos) {
     this.remotePeers = remotePeers;
-    this.heard = heard;
-    this.shortest = shortest;
-    this.longest = longest;
+    this.shortestNanos = shortestNanos;
+    this.longestNanos = longestNanos;
+    this.sleepNanos = shortestNanos;
     try {
       this.selector = Selector.open();
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    reset();
   }
 
   /** Packets of this channel end a sleep from now on. */
@@ -68,59 +62,62 @@ final class DriverIdle implements IdleStrategy, AutoCloseable {
     } catch (ClosedChannelException e) {
       throw new UncheckedIOException(e);
     }
+    wake(); // a selection in progress does not include the channel
   }
 
-  /** Sockets that were closed go, and their ports are free: else only the next sleep has them. */
-  void letGo() {
+  /** Frees the ports of closed sockets, which stay bound until the selector's next selection. */
+  void releaseClosedSockets() {
+    wake(); // a selection in progress holds the selector's lock
     try {
       int unused = selector.selectNow(key -> {});
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
+    wake(); // the selection may have consumed a wake-up that was meant for the driver's thread
   }
 
-  @Override
-  public void idle(int workCount) {
-    if (workCount <= 0) {
-      idle();
+  /**
+   * Called after each duty cycle.
+   *
+   * @param socketFull whether a send has to be tried again soon
+   */
+  void idle(int workCount, boolean socketFull) {
+    if (workCount > 0) {
+      tries = 0;
+      futileWakeups = 0;
+      sleepNanos = shortestNanos;
       return;
     }
-    reset();
-    barren = 0;
-    bulk = workCount > BULK;
-    if (remotePeers.get() > 0) {
-      heard.run();
-    }
-  }
-
-  @Override
-  public void idle() {
-    if (++tries <= SPINS) {
-      Thread.onSpinWait();
+    if (tries < SPINS) {
+      tries++;
       return;
     }
     if (thread == null) {
       thread = Thread.currentThread();
     }
-    if (barren > BARREN || (sleep < MILLI && (bulk || remotePeers.get() == 0))) {
-      barren = 0;
+    if (futileWakeups > MAX_FUTILE_WAKEUPS
+        || (sleepNanos < MILLI && (socketFull || remotePeers.get() == 0))) {
+      futileWakeups = 0;
       if (!woken) {
-        LockSupport.parkNanos(sleep);
+        LockSupport.parkNanos(sleepNanos);
       }
     } else {
-      select(Math.max(1, TimeUnit.NANOSECONDS.toMillis(sleep)));
+      sleepNanos = Math.max(sleepNanos, MILLI);
+      select(TimeUnit.NANOSECONDS.toMillis(sleepNanos));
     }
-    // Whoever woke this had sent before, which the next look finds.
+    // The waker has published its work before the call, so the next cycle finds it.
     woken = false;
-    sleep = Math.min(2 * sleep, longest);
+    sleepNanos = Math.min(2 * sleepNanos, longestNanos);
   }
 
   private void select(long millis) {
     selects = true;
     try {
       if (!woken && selector.select(key -> {}, millis) > 0) {
-        barren++;
+        futileWakeups++;
       }
+    } catch (ClosedSelectorException e) {
+      // The subscriber has closed the driver on this thread, whose loop ends now.
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     } finally {
@@ -128,28 +125,18 @@ final class DriverIdle implements IdleStrategy, AutoCloseable {
     }
   }
 
-  @Override
-  public void reset() {
-    tries = 0;
-    sleep = shortest;
-  }
-
-  /** From any thread. */
+  /** Ends the current sleep, or skips the next one. */
   void wake() {
     woken = true;
+    Thread sleeper = thread;
     if (selects) {
       selector.wakeup();
-    } else {
-      LockSupport.unpark(thread);
+    } else if (!Thread.currentThread().equals(sleeper)) {
+      LockSupport.unpark(sleeper);
     }
   }
 
-  @Override
-  public String alias() {
-    return "packets";
-  }
-
-  /** After the driver. */
+  /** To be called after the driver is closed. */
   @Override
   public void close() {
     try {

@@ -1,9 +1,8 @@
 package io.troupe.actors.stream;
 
+import io.aeron.ExclusivePublication;
 import io.aeron.driver.MediaDriver;
 import io.aeron.driver.ThreadingMode;
-import io.aeron.driver.media.ReceiveChannelEndpoint;
-import io.aeron.driver.media.SendChannelEndpoint;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -11,6 +10,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import org.agrona.CloseHelper;
 import org.agrona.IoUtil;
 import org.slf4j.Logger;
@@ -26,10 +26,8 @@ final class Drivers {
   /** Few fragments a message; the largest there is. */
   private static final int IPC_MTU = 65_504;
 
-  /** Of datagrams that never leave this host, where nothing is lost with a fragment. */
-  private static final int LOCAL_MTU = 8_192;
-
-  private static final int BUFFER = 2 << 20;
+  /** The largest receive buffer of a socket: the largest window, which is half a term. */
+  private static final int BUFFER = TERM_BYTES / 2;
 
   /** Every system allows it. */
   private static final int LEAST_BUFFER = 128 << 10;
@@ -51,23 +49,29 @@ final class Drivers {
     private final MediaDriver driver;
     private final FileChannel lock;
     private final SharedMemory memory;
-    private final int mtu;
+    private final DatagramSize datagram;
     private final Wakeups.Key key;
     private final DriverIdle idle;
+    private final DriverLoop loop;
 
     /** Connections of other hosts that it serves. */
     final AtomicInteger remotePeers;
 
     private Driver(
-        MediaDriver driver, StreamSettings settings, AtomicInteger remotePeers, DriverIdle idle) {
+        MediaDriver driver,
+        StreamSettings settings,
+        AtomicInteger remotePeers,
+        DriverIdle idle,
+        DriverLoop loop) {
       this.driver = driver;
       this.lock = DriverDirectories.lock(Path.of(driver.aeronDirectoryName()));
       this.memory = new SharedMemory(settings.directory(), STREAM_BYTES);
-      this.mtu = settings.mtuBytes();
+      this.datagram = settings.datagram();
       this.remotePeers = remotePeers;
       this.key = Wakeups.Key.ofDriver(driver.aeronDirectoryName());
       this.idle = idle;
-      Wakeups.listen(key, idle::wake);
+      this.loop = loop;
+      Wakeups.listen(key, loop::wake);
     }
 
     String directory() {
@@ -79,19 +83,24 @@ final class Drivers {
       memory.check(streams);
     }
 
-    /** The channel with datagrams of the size that its way takes. */
-    String towards(String channel) {
-      if (channel.equals(ReplyChannel.IPC)) {
-        return channel;
-      }
-      int size = Addresses.isOfThisHost(ReplyChannel.address(channel)) ? LOCAL_MTU : mtu;
-      return channel + "|mtu=" + Math.max(size, mtu);
+    /** Takes ownership of a UDP publication of this driver; {@code closed} runs at its close. */
+    DatagramSender sender(ExclusivePublication publication, Runnable closed) {
+      return new DatagramSender(publication, datagram, loop::transmit, closed);
+    }
+
+    /** See {@link DriverLoop#deliverTo}. */
+    void deliverTo(BooleanSupplier poll) {
+      loop.deliverTo(poll);
+    }
+
+    long sendCalls() {
+      return loop.sendCalls();
     }
 
     @Override
     public void close() {
       Wakeups.forget(key);
-      CloseHelper.quietCloseAll(driver, idle, lock);
+      CloseHelper.quietCloseAll(loop, driver, idle, lock);
     }
   }
 
@@ -109,24 +118,23 @@ final class Drivers {
     }
   }
 
-  /**
-   * An embedded driver with a directory of its own; those of dead processes are cleared away.
-   *
-   * @param heard wakes whoever polls for messages of other hosts
-   */
-  static Driver launch(StreamSettings settings, Runnable heard) {
+  /** Starts an embedded driver in a directory of its own, and removes those of dead processes. */
+  static Driver launch(StreamSettings settings) {
+    UdpOffload.link();
     DriverDirectories.clearDead(settings.directory());
     SharedMemory.warnIfLessThan(4 * STREAM_BYTES, settings.directory());
     AtomicInteger remotePeers = new AtomicInteger();
-    DriverIdle idle = new DriverIdle(remotePeers, heard, SHORTEST_SLEEP, LONGEST_SLEEP);
+    DriverIdle idle = new DriverIdle(remotePeers, SHORTEST_SLEEP, LONGEST_SLEEP);
+    DriverLoop loop = new DriverLoop(idle);
     Path directory = DriverDirectories.choose(settings.directory());
     try {
-      MediaDriver driver = MediaDriver.launchEmbedded(context(settings, directory, idle));
+      MediaDriver driver = MediaDriver.launchEmbedded(context(settings, directory, loop));
       try {
         DriverDirectories.keepToThisUser(directory);
-        return new Driver(driver, settings, remotePeers, idle);
+        loop.start(driver.sharedAgentInvoker().agent());
+        return new Driver(driver, settings, remotePeers, idle, loop);
       } catch (RuntimeException | Error e) {
-        CloseHelper.quietClose(driver);
+        CloseHelper.quietCloseAll(loop, driver);
         throw e;
       }
     } catch (RuntimeException | Error e) { // an Error where there is no room for its files
@@ -137,53 +145,29 @@ final class Drivers {
   }
 
   private static MediaDriver.Context context(
-      StreamSettings settings, Path directory, DriverIdle idle) {
+      StreamSettings settings, Path directory, DriverLoop loop) {
+    DatagramSize datagram = settings.datagram();
     int buffer = bufferBytes();
     return new MediaDriver.Context()
         .aeronDirectoryName(directory.toString())
-        .threadingMode(ThreadingMode.SHARED)
-        .sharedIdleStrategy(idle)
+        .threadingMode(ThreadingMode.INVOKER)
         .sendChannelEndpointSupplier(
             (channel, status, context) ->
-                new SendChannelEndpoint(channel, status, context) {
-                  @Override
-                  public void openChannel() {
-                    super.openChannel();
-                    idle.listen(receiveDatagramChannel());
-                  }
-
-                  @Override
-                  public void close() {
-                    super.close();
-                    idle.letGo();
-                  }
-                })
+                new BatchSendEndpoint(channel, status, context, datagram, loop))
         .receiveChannelEndpointSupplier(
             (channel, dispatcher, status, context) ->
-                new ReceiveChannelEndpoint(channel, dispatcher, status, context) {
-                  @Override
-                  public void openChannel() {
-                    super.openChannel();
-                    idle.listen(receiveDatagramChannel());
-                  }
-
-                  @Override
-                  public void close() {
-                    super.close();
-                    idle.letGo();
-                  }
-                })
+                new BatchReceiveEndpoint(channel, dispatcher, status, context, loop))
         // Its thread would look for work a thousand times a second, more than all else that an idle
         // node does; addresses are numbers, so that nothing here waits for a name.
         .asyncExecutorEnabled(false)
         .ipcTermBufferLength(TERM_BYTES)
         .publicationTermBufferLength(TERM_BYTES)
         .ipcMtuLength(IPC_MTU)
-        .mtuLength(settings.mtuBytes())
+        .mtuLength(datagram.batchBytes())
         .socketRcvbufLength(buffer)
         .congestControlSupplier(
             (id, channel, stream, session, term, mtu, control, source, clock, c, counters) ->
-                new DistanceWindow(term, buffer, clock.nanoTime()))
+                new DistanceWindow(term, buffer, datagram, clock.nanoTime()))
         .termBufferSparseFile(true)
         .performStorageChecks(true)
         .dirDeleteOnStart(true)

@@ -5,18 +5,23 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The one thread of a client that polls its links. Whatever goes wrong with a link ends that link:
  * others go on, and the next request to its OSD makes another one.
+ *
+ * <p>The media driver's thread polls in its place when data has arrived. For the links, "the
+ * polling thread" is the thread that holds the lock.
  */
 final class LinkPoller implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LinkPoller.class);
   private static final long SWEEP_NANOS = 1_000_000_000;
   private static final long RETRY_NANOS = 100_000_000;
   private static final long END_MILLIS = 5_000;
+  private static final long FAILED = -1;
 
   private final String closed;
   private final Executor blocking;
@@ -24,8 +29,12 @@ final class LinkPoller implements AutoCloseable {
   private final PollerIdle idle = new PollerIdle();
   private final List<OsdLink> links = new CopyOnWriteArrayList<>();
   private final AtomicBoolean running = new AtomicBoolean(true);
+  private final ReentrantLock polling = new ReentrantLock();
   private final Thread thread;
+
+  // Guarded by the lock.
   private long sweptNanos = System.nanoTime();
+  private PollerIdle.Outlook outlook = PollerIdle.Outlook.NOTHING;
 
   /**
    * Does nothing before {@link #start}.
@@ -72,23 +81,65 @@ final class LinkPoller implements AutoCloseable {
 
   private void run() {
     while (running.get()) {
+      long work;
+      PollerIdle.Outlook next;
+      polling.lock();
       try {
-        idle.idle(pollOnce(System.nanoTime()), outlook());
-      } catch (RuntimeException e) {
-        LOG.error("event=poll-failed", e);
+        work = pollOrReport();
+        next = outlook;
+      } finally {
+        polling.unlock();
+      }
+      if (work == FAILED) {
         LockSupport.parkNanos(RETRY_NANOS);
-      } catch (Error e) {
-        // As if the thread had ended of it, which ends a node. Who lives on has a client that
-        // works.
-        thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
-        LockSupport.parkNanos(RETRY_NANOS);
+      } else {
+        idle.idle(work, next);
       }
     }
     List<OsdLink> all;
     synchronized (links) {
       all = List.copyOf(links);
     }
-    all.forEach(link -> link.close(closed, blocking));
+    polling.lock();
+    try {
+      all.forEach(link -> link.close(closed, blocking));
+    } finally {
+      polling.unlock();
+    }
+  }
+
+  /** Polls once on the calling thread, to save a wake-up. Returns whether there was work. */
+  boolean pollOnCaller() {
+    if (!polling.tryLock()) {
+      idle.wake();
+      return false;
+    }
+    try {
+      if (!running.get()) {
+        return false;
+      }
+      long work = pollOrReport();
+      if (outlook == PollerIdle.Outlook.PRESSING) {
+        idle.rouse();
+      }
+      return work > 0;
+    } finally {
+      polling.unlock();
+    }
+  }
+
+  private long pollOrReport() {
+    try {
+      long work = pollOnce(System.nanoTime());
+      outlook = mostUrgentOutlook();
+      return work;
+    } catch (RuntimeException e) {
+      LOG.error("event=poll-failed", e);
+    } catch (Error e) {
+      // The handler ends a node. A program that continues keeps a working client.
+      thread.getUncaughtExceptionHandler().uncaughtException(thread, e);
+    }
+    return FAILED;
   }
 
   private long pollOnce(long now) {
@@ -129,7 +180,7 @@ final class LinkPoller implements AutoCloseable {
     }
   }
 
-  private PollerIdle.Outlook outlook() {
+  private PollerIdle.Outlook mostUrgentOutlook() {
     PollerIdle.Outlook most = PollerIdle.Outlook.NOTHING;
     for (OsdLink link : links) {
       PollerIdle.Outlook o = link.outlook();

@@ -193,7 +193,8 @@ public final class ObjectStreamClient implements AutoCloseable {
 
   private synchronized Drivers.Driver ownDriver() {
     if (ownDriver == null) {
-      ownDriver = Drivers.launch(settings, poller.idle()::wake);
+      ownDriver = Drivers.launch(settings);
+      ownDriver.deliverTo(poller::pollOnCaller);
     }
     return ownDriver;
   }

@@ -2,6 +2,7 @@ package io.troupe.actors.stream;
 
 import io.aeron.Aeron;
 import io.aeron.ConcurrentPublication;
+import io.aeron.ExclusivePublication;
 import io.aeron.Image;
 import io.aeron.Subscription;
 import io.aeron.exceptions.AeronException;
@@ -15,21 +16,24 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
+import java.util.concurrent.locks.ReentrantLock;
 import org.agrona.CloseHelper;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * An OSD's end of the object streams: an embedded media driver, and a thread that takes requests in
- * for the {@link Reception}.
+ * for the {@link Reception}. The driver's thread takes in the requests of other hosts itself; for
+ * the reception, "the polling thread" is the thread that holds the lock.
  */
 public final class ObjectStreamServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ObjectStreamServer.class);
 
   static final int REQUEST_STREAM = 7_001;
-  private static final int FRAGMENTS_AT_ONCE = 32;
+  private static final int FRAGMENTS_AT_ONCE = 64;
   private static final long SWEEP_NANOS = 1_000_000_000;
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long STOP_MILLIS = 5_000;
 
   /** Carries a request out. */
   public interface Handler {
@@ -77,9 +81,11 @@ public final class ObjectStreamServer implements AutoCloseable {
   private final PollerIdle idle;
   private final Wakeups.Key wakeup;
   private final Reception reception;
+  private final Assembly fromHost;
   private final Assembly fromNetwork;
   private final Tunnels tunnels;
   private final AtomicBoolean running = new AtomicBoolean(true);
+  private final ReentrantLock polling = new ReentrantLock();
   private final Thread poller;
 
   /** Peers of earlier versions, that cannot wake this one. */
@@ -90,6 +96,9 @@ public final class ObjectStreamServer implements AutoCloseable {
 
   /** Of the polling thread, once that runs. */
   private Streams streams;
+
+  private long sweptNanos = System.nanoTime();
+  private PollerIdle.Outlook outlook = PollerIdle.Outlook.NOTHING;
 
   private ObjectStreamServer(
       StreamSettings settings,
@@ -112,6 +121,7 @@ public final class ObjectStreamServer implements AutoCloseable {
             tunnels.back(),
             System::nanoTime,
             idle::wake);
+    this.fromHost = new Assembly(reception.from(true));
     this.fromNetwork = new Assembly(reception.from(false));
     this.poller = Thread.ofPlatform().name("stream-server").daemon().unstarted(this::poll);
     this.wakeup = new Wakeups.Key(driver.directory(), REQUEST_STREAM);
@@ -132,11 +142,12 @@ public final class ObjectStreamServer implements AutoCloseable {
    */
   public static ObjectStreamServer start(StreamSettings settings, String host, Handler handler) {
     PollerIdle idle = new PollerIdle();
-    Drivers.Driver driver = Drivers.launch(settings, idle::wake);
+    Drivers.Driver driver = Drivers.launch(settings);
     try {
       ObjectStreamServer server =
           new ObjectStreamServer(settings, handler, driver, idle, Addresses.freePort(host));
       server.poller.start();
+      driver.deliverTo(server::pollOnCaller);
       HERE.put(driver.directory(), server);
       return server;
     } catch (RuntimeException e) {
@@ -147,6 +158,11 @@ public final class ObjectStreamServer implements AutoCloseable {
 
   public StreamEndpoint endpoint() {
     return endpoint;
+  }
+
+  /** The number of system calls that have sent replies to other hosts. */
+  public long sendCalls() {
+    return driver.sendCalls();
   }
 
   /** The server that listens there, if that is one of this process and still serves. */
@@ -180,33 +196,21 @@ public final class ObjectStreamServer implements AutoCloseable {
   }
 
   private void poll() {
-    Assembly fromHost = new Assembly(reception.from(true));
-    long sweptNanos = System.nanoTime();
     while (running.get()) {
       try {
-        if (streams.haveEnded()) {
-          reopen();
-          fromHost.retain(session -> false);
-          fromNetwork.retain(session -> false);
-          continue;
+        long work;
+        PollerIdle.Outlook next;
+        polling.lock();
+        try {
+          if (streams.haveEnded()) {
+            reopen();
+          }
+          work = pollOnce();
+          next = outlook;
+        } finally {
+          polling.unlock();
         }
-        Streams s = streams;
-        s.ipc.poll(fromHost, FRAGMENTS_AT_ONCE);
-        if (s.udp.poll(tunnels, FRAGMENTS_AT_ONCE) > 0) {
-          // Their senders wait to hear that there is room again.
-          Wakeups.wake(Wakeups.Key.ofDriver(driver.directory()));
-        }
-        boolean pressing = tunnels.attend();
-        pressing |= reception.attend();
-        long opened = reception.open();
-        if (System.nanoTime() - sweptNanos > SWEEP_NANOS) {
-          sweptNanos = System.nanoTime();
-          reception.sweep();
-          fromHost.retain(session -> s.ipc.imageBySessionId(session) != null);
-          tunnels.retain(session -> s.udp.imageBySessionId(session) != null);
-          fromNetwork.retain(session -> s.udp.imageBySessionId(session) != null);
-        }
-        idle.idle(fromHost.takeTraffic() + fromNetwork.takeTraffic() + opened, outlook(pressing));
+        idle.idle(work, next);
       } catch (RuntimeException e) {
         // Whatever one client or the driver brought about: an OSD that nobody polls is deaf, and
         // yet online. An Error ends the process, as it does everywhere.
@@ -216,6 +220,51 @@ public final class ObjectStreamServer implements AutoCloseable {
     }
   }
 
+  /** Polls once on the driver's thread, to save a wake-up. Returns whether there was work. */
+  private boolean pollOnCaller() {
+    if (!polling.tryLock()) {
+      idle.wake();
+      return false;
+    }
+    try {
+      // Reopening waits for the driver, so it is left to the server's own thread.
+      if (!running.get() || streams.haveEnded()) {
+        return false;
+      }
+      long work = pollOnce();
+      if (outlook == PollerIdle.Outlook.PRESSING) {
+        idle.rouse();
+      }
+      return work > 0;
+    } catch (RuntimeException e) {
+      LOG.error("event=poll-failed", e);
+      return false;
+    } finally {
+      polling.unlock();
+    }
+  }
+
+  private long pollOnce() {
+    Streams s = streams;
+    s.ipc.poll(fromHost, FRAGMENTS_AT_ONCE);
+    if (s.udp.poll(tunnels, FRAGMENTS_AT_ONCE) > 0) {
+      // Their senders wait to hear that there is room again.
+      Wakeups.wake(Wakeups.Key.ofDriver(driver.directory()));
+    }
+    boolean pressing = tunnels.attend();
+    pressing |= reception.attend();
+    long opened = reception.open();
+    if (System.nanoTime() - sweptNanos > SWEEP_NANOS) {
+      sweptNanos = System.nanoTime();
+      reception.sweep();
+      fromHost.retain(session -> s.ipc.imageBySessionId(session) != null);
+      tunnels.retain(session -> s.udp.imageBySessionId(session) != null);
+      fromNetwork.retain(session -> s.udp.imageBySessionId(session) != null);
+    }
+    outlook = outlook(pressing);
+    return fromHost.takeTraffic() + fromNetwork.takeTraffic() + opened;
+  }
+
   /** Aeron ends a client that it has not heard of for ten seconds; the driver lives. */
   private void reopen() {
     LOG.warn("event=streams-ended cause=the process stood still; they are opened anew");
@@ -223,6 +272,8 @@ public final class ObjectStreamServer implements AutoCloseable {
     tunnels.retain(session -> false);
     streams.close();
     streams = Streams.open(driver.directory(), endpoint.udp());
+    fromHost.retain(session -> false);
+    fromNetwork.retain(session -> false);
   }
 
   private PollerIdle.Outlook outlook(boolean pressing) {
@@ -248,7 +299,11 @@ public final class ObjectStreamServer implements AutoCloseable {
     public long begin(String channel, int stream) {
       try {
         driver.checkRoom(1);
-        long way = streams.client.aeron().asyncAddPublication(driver.towards(channel), stream);
+        Aeron aeron = streams.client.aeron();
+        long way =
+            channel.equals(ReplyChannel.IPC)
+                ? aeron.asyncAddPublication(channel, stream)
+                : aeron.asyncAddExclusivePublication(channel, stream);
         Wakeups.wake(Wakeups.Key.ofDriver(driver.directory()));
         return way;
       } catch (AeronException e) {
@@ -257,7 +312,7 @@ public final class ObjectStreamServer implements AutoCloseable {
     }
 
     @Override
-    public Optional<Sender> made(long way, String channel, int stream) {
+    public Optional<FrameSink> madeInSharedMemory(long way, int stream) {
       ConcurrentPublication p;
       try {
         p = streams.client.aeron().getPublication(way);
@@ -267,18 +322,12 @@ public final class ObjectStreamServer implements AutoCloseable {
       if (p == null) {
         return Optional.empty();
       }
-      boolean sameHost = channel.equals(ReplyChannel.IPC);
-      Wakeups.Key listener =
-          sameHost
-              ? new Wakeups.Key(driver.directory(), stream)
-              : Wakeups.Key.ofDriver(driver.directory());
+      Wakeups.Key listener = new Wakeups.Key(driver.directory(), stream);
       Wakeups.Bell client = Wakeups.bell(listener);
-      int other = sameHost && !client.isHeard() ? 1 : 0;
-      int neighbour = sameHost && client.isFar() ? 1 : 0;
-      int remote = sameHost ? 0 : 1;
+      int other = client.isHeard() ? 0 : 1;
+      int neighbour = client.isFar() ? 1 : 0;
       others.addAndGet(other);
       neighbours.addAndGet(neighbour);
-      driver.remotePeers.addAndGet(remote);
       return Optional.of(
           new Sender(
               p,
@@ -286,11 +335,25 @@ public final class ObjectStreamServer implements AutoCloseable {
               () -> {
                 others.addAndGet(-other);
                 neighbours.addAndGet(-neighbour);
-                driver.remotePeers.addAndGet(-remote);
                 if (client.isFar()) {
                   Wakeups.forget(listener); // a client that was killed has not
                 }
               }));
+    }
+
+    @Override
+    public Optional<DatagramSender> madeOverUdp(long way) {
+      ExclusivePublication p;
+      try {
+        p = streams.client.aeron().getExclusivePublication(way);
+      } catch (AeronException e) {
+        throw new IllegalStateException(e.getMessage(), e);
+      }
+      if (p == null) {
+        return Optional.empty();
+      }
+      driver.remotePeers.incrementAndGet();
+      return Optional.of(driver.sender(p, driver.remotePeers::decrementAndGet));
     }
 
     @Override
@@ -310,12 +373,29 @@ public final class ObjectStreamServer implements AutoCloseable {
     Wakeups.forget(wakeup);
     idle.wake();
     try {
-      poller.join(5_000);
+      poller.join(STOP_MILLIS);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    reception.close();
-    tunnels.retain(session -> false);
+    // A poll that is still running after the time-out must not keep the process from stopping.
+    boolean locked = awaitPollingLock();
+    try {
+      reception.close();
+      tunnels.retain(session -> false);
+    } finally {
+      if (locked) {
+        polling.unlock();
+      }
+    }
     CloseHelper.closeAll(streams, driver);
+  }
+
+  private boolean awaitPollingLock() {
+    try {
+      return polling.tryLock(STOP_MILLIS, TimeUnit.MILLISECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return false;
+    }
   }
 }

@@ -21,11 +21,6 @@ final class ReplyChannel {
     return UDP + address;
   }
 
-  /** Of a channel that {@link #udp} made. */
-  static String address(String channel) {
-    return channel.substring(UDP.length());
-  }
-
   /**
    * Throws {@link IllegalArgumentException} naming the flaw.
    *

@@ -5,22 +5,20 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * How a client reaches an OSD and is reached by it.
  *
  * @param alarm by which this process can be woken, where there is one
- * @param remotePeers of the driver that it goes through, empty of meaning within a host
+ * @param ownDriver this process's driver, if the route goes through the network
  */
 record Route(
     SharedAeron client,
     String requests,
     String replies,
     Wakeups.Key listener,
-    boolean sameHost,
     Optional<Path> alarm,
-    AtomicInteger remotePeers)
+    Optional<Drivers.Driver> ownDriver)
     implements AutoCloseable {
 
   /** Whether the OSD's driver takes this process in: it may belong to another user. */
@@ -35,9 +33,8 @@ record Route(
         ReplyChannel.IPC,
         ReplyChannel.IPC,
         new Wakeups.Key(osd.driverDirectory(), ObjectStreamServer.REQUEST_STREAM),
-        true,
         alarm,
-        new AtomicInteger());
+        Optional.empty());
   }
 
   /** Through this process's driver and the network. Blocks while the OSD's name is looked up. */
@@ -49,17 +46,20 @@ record Route(
     own.remotePeers.incrementAndGet();
     return new Route(
         client,
-        own.towards(ReplyChannel.udp(Addresses.text(there))),
+        ReplyChannel.udp(Addresses.text(there)),
         ReplyChannel.udp(here),
         Wakeups.Key.ofDriver(own.directory()),
-        false,
         Optional.empty(),
-        own.remotePeers);
+        Optional.of(own));
+  }
+
+  boolean sameHost() {
+    return ownDriver.isEmpty();
   }
 
   @Override
   public void close() {
-    remotePeers.decrementAndGet();
+    ownDriver.ifPresent(driver -> driver.remotePeers.decrementAndGet());
     client.close();
   }
 }

@@ -4,10 +4,9 @@ import io.aeron.DirectBufferVector;
 import io.aeron.Publication;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
-import java.util.function.LongSupplier;
 import org.agrona.concurrent.UnsafeBuffer;
 
-/** Puts frames into a publication, from any thread if the publication allows that. */
+/** Publishes frames in shared memory. Thread-safe if the publication is. */
 final class Sender implements FrameSink {
   /** The driver moves to the next term within so many tries, or else within its duty cycle. */
   private static final int ROTATIONS = 3;
@@ -42,27 +41,8 @@ final class Sender implements FrameSink {
   public Sent trySend(Frame frame, MemorySegment payload) {
     Vectors v = VECTORS.get();
     frame.encode(v.header);
-    return send(() -> offer(v, payload));
-  }
-
-  /** Sends bytes of the heap as a message, and leaves their position alone. */
-  Sent trySend(ByteBuffer bytes) {
-    UnsafeBuffer message = VECTORS.get().payload;
-    message.wrap(bytes.array(), bytes.arrayOffset() + bytes.position(), bytes.remaining());
-    return send(() -> publication.offer(message));
-  }
-
-  /** What would become of so many bytes now. */
-  Sent room(long bytes) {
-    if (!publication.isConnected()) {
-      return Sent.GONE;
-    }
-    return publication.availableWindow() >= bytes ? Sent.DONE : Sent.FULL;
-  }
-
-  private Sent send(LongSupplier offer) {
     for (int i = 0; i < ROTATIONS; i++) {
-      long position = offer.getAsLong();
+      long position = offer(v, payload);
       if (position >= 0) {
         listener.ring();
         return Sent.DONE;
@@ -88,7 +68,7 @@ final class Sender implements FrameSink {
     return publication.offer(v.both, null);
   }
 
-  private static void wrap(UnsafeBuffer buffer, MemorySegment payload) {
+  static void wrap(UnsafeBuffer buffer, MemorySegment payload) {
     if (payload.isNative()) {
       buffer.wrap(payload.address(), (int) payload.byteSize());
     } else {

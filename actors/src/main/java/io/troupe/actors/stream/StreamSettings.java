@@ -80,6 +80,10 @@ public record StreamSettings(
     }
   }
 
+  DatagramSize datagram() {
+    return new DatagramSize(mtuBytes);
+  }
+
   /** How often a client makes itself heard. */
   Duration pingInterval() {
     return silence.dividedBy(3);

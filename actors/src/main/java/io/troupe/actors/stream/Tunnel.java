@@ -5,7 +5,6 @@ import io.aeron.logbuffer.FrameDescriptor;
 import io.aeron.logbuffer.Header;
 import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Pieces;
-import io.troupe.actors.security.Security;
 import io.troupe.actors.security.Wire;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -70,21 +69,42 @@ final class Tunnel implements FrameSink, FragmentHandler {
   /** Of the frame that is coming in. */
   private int missingBytes;
 
+  private int session;
+  private final Wire.Out opened = this::opened;
+  private @Nullable ByteBuffer viewed;
+  private ByteBuffer view = ByteBuffer.allocate(0);
+
   // Under the lock of this.
-  private @Nullable Sender out;
+  private @Nullable DatagramSender out;
 
   /** Sealed, and so to be sent before all else: TLS counts its records. */
   private final Deque<ByteBuffer> owed = new ArrayDeque<>();
 
-  private Tunnel(Function<Wire.Out, Wire> wire, Assembly assembly) {
-    this.wire = wire.apply(this::put);
+  /** Whether {@link #owed} has entries; lets the polling thread skip the lock. */
+  private volatile boolean owes;
+
+  private Tunnel(Function<Wire.Out, Wire> wire, DatagramSize datagram, Assembly assembly) {
+    this.wire =
+        wire.apply(
+            new Wire.Out() {
+              @Override
+              public void take(ByteBuffer sealed) {
+                put(sealed);
+              }
+
+              @Override
+              public int batchBytes() {
+                return datagram.batchPayloadBytes();
+              }
+            });
     this.assembly = assembly;
   }
 
   /** A client's end; it begins the handshake. */
-  static Tunnel connect(Security security, Opening opening, Sender out, Assembly assembly)
+  static Tunnel connect(
+      StreamSettings settings, Opening opening, DatagramSender out, Assembly assembly)
       throws IOException {
-    Tunnel tunnel = new Tunnel(security::connecting, assembly);
+    Tunnel tunnel = new Tunnel(settings.security()::connecting, settings.datagram(), assembly);
     tunnel.sendBy(out);
     tunnel.put(opening.encode());
     tunnel.wire.send();
@@ -92,12 +112,12 @@ final class Tunnel implements FrameSink, FragmentHandler {
   }
 
   /** An OSD's end, whose way back is still to be made. */
-  static Tunnel accept(Security security, Assembly assembly) {
-    return new Tunnel(security::acceptingGuests, assembly);
+  static Tunnel accept(StreamSettings settings, Assembly assembly) {
+    return new Tunnel(settings.security()::acceptingGuests, settings.datagram(), assembly);
   }
 
   /** Which it owns from now on. */
-  synchronized void sendBy(Sender sender) {
+  synchronized void sendBy(DatagramSender sender) {
     out = sender;
   }
 
@@ -149,15 +169,21 @@ final class Tunnel implements FrameSink, FragmentHandler {
   private synchronized void put(ByteBuffer sealed) {
     if (out == null || !flush() || out.trySend(sealed) != Sent.DONE) {
       owed.add(Pieces.keep(sealed));
+      owes = true;
     }
   }
 
   /** Sends what found no room before; whether nothing is left. */
-  synchronized boolean flush() {
+  boolean flush() {
+    return !owes || sendOwed();
+  }
+
+  private synchronized boolean sendOwed() {
     while (!owed.isEmpty() && out != null && out.trySend(owed.element()) == Sent.DONE) {
       owed.remove();
     }
-    return owed.isEmpty();
+    owes = !owed.isEmpty();
+    return !owes;
   }
 
   // ---- in
@@ -167,26 +193,35 @@ final class Tunnel implements FrameSink, FragmentHandler {
     if (over) {
       return;
     }
-    int session = header.sessionId();
-    int at = buffer.wrapAdjustment() + offset;
-    ByteBuffer whole = buffer.byteBuffer();
+    session = header.sessionId();
     if (missingBytes > 0 || (header.flags() & FrameDescriptor.END_FRAG_FLAG) == 0 || !isReady()) {
       assembly.sawPart();
     }
     try {
-      wire.receive(
-          whole == null
-              ? ByteBuffer.wrap(buffer.byteArray(), at, length)
-              : whole.duplicate().clear().slice(at, length),
-          plain -> opened(plain, session));
+      wire.receive(view(buffer, offset, length), opened);
     } catch (IOException e) {
       over = true;
       assembly.refused(session, "what TLS does not take: " + e.getMessage());
     }
   }
 
+  /** Allocates only when the stream moves to another term: a MiB has 763 fragments. */
+  @SuppressWarnings("ReferenceEquality")
+  private ByteBuffer view(DirectBuffer buffer, int offset, int length) {
+    int at = buffer.wrapAdjustment() + offset;
+    ByteBuffer whole = buffer.byteBuffer();
+    if (whole == null) {
+      return ByteBuffer.wrap(buffer.byteArray(), at, length);
+    }
+    if (whole != viewed) {
+      viewed = whole;
+      view = whole.duplicate();
+    }
+    return view.limit(at + length).position(at);
+  }
+
   /** A frame begins with a record, which has all of its header. */
-  private void opened(ByteBuffer plain, int session) {
+  private void opened(ByteBuffer plain) {
     int length = plain.remaining();
     record.wrap(plain.array(), plain.arrayOffset() + plain.position(), length);
     boolean begins = missingBytes <= 0;
@@ -197,7 +232,7 @@ final class Tunnel implements FrameSink, FragmentHandler {
   @Override
   public void close() {
     over = true;
-    Sender former;
+    DatagramSender former;
     synchronized (this) {
       former = out;
       out = null;

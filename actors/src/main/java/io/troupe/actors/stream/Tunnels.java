@@ -35,13 +35,16 @@ final class Tunnels implements FragmentHandler {
 
     long begin(String channel, int stream);
 
-    Optional<Sender> made(long way, String channel, int stream);
+    Optional<FrameSink> madeInSharedMemory(long way, int stream);
+
+    Optional<DatagramSender> madeOverUdp(long way);
 
     void abandon(long way);
   }
 
   private record Known(Tunnel tunnel, Tunnel.Opening opening, long way, long sinceNanos) {}
 
+  private final StreamSettings settings;
   private final Security security;
   private final int most;
   private final Ways ways;
@@ -60,6 +63,7 @@ final class Tunnels implements FragmentHandler {
   private final List<Known> young = new ArrayList<>();
 
   Tunnels(StreamSettings settings, Ways ways, Supplier<Assembly> plain) {
+    this.settings = settings;
     this.security = settings.security();
     this.most = 2 * settings.maxPeers();
     this.ways = ways;
@@ -104,7 +108,7 @@ final class Tunnels implements FragmentHandler {
       }
       ReplyChannel.check(asked.channel(), ways.source(new Peer.Origin(false, session)));
       long way = ways.begin(asked.channel(), asked.stream());
-      Known k = new Known(Tunnel.accept(security, plain.get()), asked, way, System.nanoTime());
+      Known k = new Known(Tunnel.accept(settings, plain.get()), asked, way, System.nanoTime());
       known.put(session, k);
       opening.add(k);
       young.add(k);
@@ -135,7 +139,7 @@ final class Tunnels implements FragmentHandler {
 
   private boolean isMade(Known k) {
     try {
-      Optional<Sender> made = ways.made(k.way, k.opening.channel(), k.opening.stream());
+      Optional<DatagramSender> made = ways.madeOverUdp(k.way);
       made.ifPresent(k.tunnel::sendBy);
       return made.isPresent();
     } catch (IllegalStateException e) {
@@ -200,9 +204,12 @@ final class Tunnels implements FragmentHandler {
       @Override
       public Optional<FrameSink> made(long way, String channel, int stream) {
         Tunnel tunnel = chosen.remove(way);
-        return tunnel != null
-            ? Optional.of(tunnel)
-            : ways.made(way, channel, stream).map(FrameSink.class::cast);
+        if (tunnel != null) {
+          return Optional.of(tunnel);
+        }
+        return channel.equals(ReplyChannel.IPC)
+            ? ways.madeInSharedMemory(way, stream)
+            : ways.madeOverUdp(way).map(FrameSink.class::cast);
       }
 
       @Override

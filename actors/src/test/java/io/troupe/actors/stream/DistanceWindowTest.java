@@ -5,47 +5,80 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.aeron.driver.CongestionControl;
 import java.net.InetSocketAddress;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class DistanceWindowTest {
   private static final long MILLI = 1_000_000;
+  private static final long FAR = 400 * MILLI;
   private static final int TERM = 16 << 20;
   private static final InetSocketAddress SOURCE = new InetSocketAddress(1);
 
-  private final DistanceWindow window = new DistanceWindow(TERM, 0, 0);
-  private long now;
+  private DistanceWindow window = withBuffer(8 << 20);
+  private long position;
 
-  /** What the window is after so many messages went there and back. */
-  private int after(int rounds, long distance, boolean lost) {
-    int w = 0;
+  private static DistanceWindow withBuffer(int bytes) {
+    return new DistanceWindow(TERM, bytes, new DatagramSize(1408), 0);
+  }
+
+  private int afterReceiving(int bytes, boolean lost) {
+    long from = position;
+    position += bytes;
+    return CongestionControl.receiverWindowLength(
+        window.onTrackRebuild(0, position, position, position, from, position, lost));
+  }
+
+  /** Returns the window after so many whole windows of data. */
+  private int after(int rounds, long roundTripNanos, boolean lost) {
+    int bytes = afterReceiving(0, false);
     for (int i = 0; i < rounds; i++) {
-      now += distance + 1;
-      window.onRttMeasurement(now, distance, SOURCE);
-      w = CongestionControl.receiverWindowLength(window.onTrackRebuild(now, 0, 0, 0, 0, 0, lost));
+      window.onRttMeasurement(0, roundTripNanos, SOURCE);
+      bytes = afterReceiving(bytes, lost);
     }
-    return w;
+    return bytes;
+  }
+
+  @ParameterizedTest
+  @CsvSource({"212992,131072", "2097152,524288", "8388608,1048576"})
+  void staysAtAPartOfTheBufferOnALocalNetwork(int buffer, int expected) {
+    window = withBuffer(buffer);
+
+    assertThat(after(100, 4 * MILLI, false)).isEqualTo(expected);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {128 << 10, 212_992, 2 << 20, 8 << 20})
+  void growsWithTheDistanceUpToTheSocketBuffer(int buffer) {
+    window = withBuffer(buffer);
+
+    assertThat(after(100, FAR, false)).isEqualTo(buffer);
   }
 
   @Test
-  void staysAsItIsWithinABuilding() {
-    assertThat(after(100, 4 * MILLI, false)).isEqualTo(DistanceWindow.NEAREST);
+  void fallsToOneBatchOnLossAndRecovers() {
+    int far = after(30, FAR, false);
+
+    assertThat(after(1, FAR, true)).isEqualTo(far / 2);
+    assertThat(after(20, FAR, true)).isEqualTo(DistanceWindow.MIN_BYTES);
+    assertThat(after(30, FAR, false)).isEqualTo(far);
   }
 
   @Test
-  void growsWithTheDistanceAndShrinksWithLosses() {
-    int far = after(30, 150 * MILLI, false);
-    assertThat(far).isGreaterThan(4 << 20).isLessThanOrEqualTo(window.maxWindowLength());
+  void theGapsOfOneWindowHalveItOnce() {
+    int before = afterReceiving(0, false);
 
-    assertThat(after(1, 150 * MILLI, true)).isEqualTo(far / 2);
-    assertThat(after(10, 150 * MILLI, true)).isEqualTo(DistanceWindow.NEAREST);
-    assertThat(after(30, 150 * MILLI, false)).isEqualTo(far);
+    afterReceiving(1408, true);
+
+    assertThat(afterReceiving(before / 2, true)).isEqualTo(before / 2);
   }
 
   @Test
-  void beginsWithWhatALargerBufferHolds() {
-    DistanceWindow roomy = new DistanceWindow(TERM, 2 << 20, 0);
+  void doesNotGrowWithoutData() {
+    int reduced = after(1, FAR, true);
 
-    int w = CongestionControl.receiverWindowLength(roomy.onTrackRebuild(0, 0, 0, 0, 0, 0, false));
-
-    assertThat(w).isEqualTo(512 << 10);
+    for (int i = 0; i < 100; i++) {
+      assertThat(afterReceiving(0, false)).isEqualTo(reduced);
+    }
   }
 }

@@ -20,11 +20,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(60)
 final class DriverIdleTest {
   private static final long HOUR = TimeUnit.HOURS.toNanos(1);
-  private static final int BEFORE_SLEEP = 2;
 
   private final AtomicInteger remotePeers = new AtomicInteger(1);
-  private final AtomicInteger heard = new AtomicInteger();
-  private final DriverIdle idle = new DriverIdle(remotePeers, heard::incrementAndGet, HOUR, HOUR);
+  private final DriverIdle idle = new DriverIdle(remotePeers, HOUR, HOUR);
   private DatagramChannel socket;
 
   @BeforeEach
@@ -46,8 +44,8 @@ final class DriverIdleTest {
         .daemon()
         .start(
             () -> {
-              for (int i = 0; i < BEFORE_SLEEP + looks; i++) {
-                idle.idle(0);
+              for (int i = 0; i < DriverIdle.SPINS + looks; i++) {
+                idle.idle(0, false);
               }
             });
   }
@@ -61,12 +59,12 @@ final class DriverIdleTest {
   @Test
   void aPacketEndsASleep() throws Exception {
     idle.listen(socket);
-    Thread driver = sleeper(1);
+    Thread driver = sleeper(2); // listen has ended the first sleep
 
     sendPacket();
 
     driver.join();
-    assertThat(heard).hasValue(0);
+    assertThat(driver.isAlive()).isFalse();
   }
 
   @ParameterizedTest
@@ -92,14 +90,5 @@ final class DriverIdleTest {
     }
 
     assertThat(driver.isAlive()).isTrue();
-  }
-
-  @Test
-  void workIsToldWhileThereAreOtherHosts() {
-    idle.idle(1);
-    remotePeers.set(0);
-    idle.idle(1);
-
-    assertThat(heard).hasValue(1);
   }
 }

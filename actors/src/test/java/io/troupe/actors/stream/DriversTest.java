@@ -47,7 +47,7 @@ final class DriversTest {
     System.setProperty(Configuration.SOCKET_SNDBUF_LENGTH_PROP_NAME, "1k"); // less than a datagram
     try {
       for (int i = 0; i < attempts; i++) {
-        assertThatThrownBy(() -> Drivers.launch(settings, () -> {}))
+        assertThatThrownBy(() -> Drivers.launch(settings))
             .isInstanceOf(ConfigurationException.class);
       }
     } finally {
@@ -61,7 +61,7 @@ final class DriversTest {
   @Test
   void aPortIsFreeAsSoonAsNobodyListens() {
     String channel = ReplyChannel.udp(Addresses.freePort("127.0.0.1"));
-    try (Drivers.Driver driver = Drivers.launch(TestSettings.of(""), () -> {});
+    try (Drivers.Driver driver = Drivers.launch(TestSettings.of(""));
         SharedAeron client = SharedAeron.of(driver.directory())) {
       for (int i = 0; i < 10; i++) {
         Subscription s = client.aeron().addSubscription(channel, STREAM);

@@ -117,8 +117,8 @@ final class EncryptedStreamsTest {
         if (new String(bytes, 0, p.getLength(), StandardCharsets.ISO_8859_1).contains(TEXT)) {
           hasRead = true;
         }
-        if (p.getLength() > 4000 && changesNext.getAndSet(false)) {
-          bytes[3000] ^= 1;
+        if (p.getLength() > 1200 && changesNext.getAndSet(false)) {
+          bytes[1000] ^= 1;
         }
         p.setSocketAddress(isAnswer ? client : osd);
         way.send(p);
@@ -170,6 +170,26 @@ final class EncryptedStreamsTest {
             });
 
     assertThat(hasRead).isEqualTo(isReadable);
+  }
+
+  @Test
+  void sendsAnEncryptedMibInAtMost25SystemCalls() {
+    ObjectStreamServer server =
+        ObjectStreamServer.start(settings(KEYS.security(Mode.TLS)), "127.0.0.1", this::serve);
+    open.add(server);
+    StreamEndpoint osd =
+        new StreamEndpoint(
+            "elsewhere", server.endpoint().driverDirectory(), server.endpoint().udp());
+    ObjectStreamClient client = client(KEYS.security(Mode.TLS));
+    byte[] read = new byte[1 << 20];
+    Eventually.holds("written", LIMIT, () -> writes(client, osd, 1, read.length));
+    long before = server.sendCalls();
+
+    for (int i = 0; i < 20; i++) {
+      assertThat(does(client, osd, ObjectRequest.Kind.READ, 1, read)).isTrue();
+    }
+
+    assertThat(server.sendCalls() - before).isBetween(20L * 16, 20L * 25);
   }
 
   @Test
