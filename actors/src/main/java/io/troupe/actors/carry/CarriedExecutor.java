@@ -22,6 +22,9 @@ import org.apache.pekko.dispatch.ThreadPoolExecutorConfigurator;
  *   carried.pool = "fork-join-executor", or "thread-pool-executor"
  *   carried.actors-only = off    # on: other tasks, such as reads of the disk, go to the pool
  * </pre>
+ *
+ * <p>{@code actors-only} marks a disk dispatcher, whose actors a {@linkplain
+ * CarryingThread#forPoller poller} does not run.
  */
 public final class CarriedExecutor extends ExecutorServiceConfigurator {
   private final ExecutorServiceConfigurator pool;
@@ -59,8 +62,11 @@ public final class CarriedExecutor extends ExecutorServiceConfigurator {
 
     @Override
     public void execute(Runnable task) {
-      boolean may = !actorsOnly || task instanceof Mailbox;
-      if (!may || !CarryingThread.take(task, pool)) {
+      boolean taken =
+          actorsOnly
+              ? task instanceof Mailbox && CarryingThread.takeDiskActor(task, pool)
+              : CarryingThread.take(task, pool);
+      if (!taken) {
         pool.execute(task);
       }
     }

@@ -29,6 +29,7 @@ public final class CarryingThread extends Thread {
   private final ArrayDeque<Task> tasks = new ArrayDeque<>();
   private final LongSupplier nanoClock;
   private final boolean blocks;
+  private boolean takesDiskActors = true;
   private @Nullable Step last;
   private boolean carrying;
 
@@ -49,6 +50,25 @@ public final class CarryingThread extends Thread {
     super(run, name);
     this.blocks = blocks;
     this.nanoClock = nanoClock;
+  }
+
+  /**
+   * Creates a thread that must never wait for a disk, such as a network poller. It takes no
+   * blocking steps, and leaves the actors of a disk dispatcher to their pool.
+   */
+  public static CarryingThread forPoller(Runnable run, String name) {
+    CarryingThread thread = new CarryingThread(run, name, false);
+    thread.takesDiskActors = false;
+    return thread;
+  }
+
+  /** Runs an errand, and also what that sets off if the calling thread is free to carry it. */
+  public static void carryIfPossible(Runnable errand) {
+    if (Thread.currentThread() instanceof CarryingThread t && !t.carrying) {
+      t.carry(errand);
+    } else {
+      errand.run();
+    }
   }
 
   /** Runs an errand and what that sets off. To be called on this thread. */
@@ -128,6 +148,13 @@ public final class CarryingThread extends Thread {
       return true;
     }
     return false;
+  }
+
+  /** As {@link #take}, for an actor that may wait for a disk. */
+  static boolean takeDiskActor(Runnable mailbox, Executor pool) {
+    return Thread.currentThread() instanceof CarryingThread t
+        && t.takesDiskActors
+        && take(mailbox, pool);
   }
 
   /**

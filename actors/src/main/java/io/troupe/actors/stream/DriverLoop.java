@@ -1,5 +1,6 @@
 package io.troupe.actors.stream;
 
+import io.troupe.actors.carry.CarryingThread;
 import java.nio.channels.DatagramChannel;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
@@ -26,7 +27,7 @@ final class DriverLoop implements AutoCloseable {
 
   private final DriverIdle idle;
   private final ReentrantLock lock = new ReentrantLock();
-  private final Thread thread = Thread.ofPlatform().name("stream-driver").unstarted(this::run);
+  private final Thread thread = CarryingThread.forPoller(this::run, "stream-driver");
   private final AtomicLong sendCalls = new AtomicLong();
   private volatile BooleanSupplier subscriber = () -> false;
   private volatile boolean running = true;

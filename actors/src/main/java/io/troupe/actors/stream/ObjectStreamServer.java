@@ -6,6 +6,7 @@ import io.aeron.ExclusivePublication;
 import io.aeron.Image;
 import io.aeron.Subscription;
 import io.aeron.exceptions.AeronException;
+import io.troupe.actors.carry.CarryingThread;
 import io.troupe.actors.directory.StreamEndpoint;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -86,6 +87,7 @@ public final class ObjectStreamServer implements AutoCloseable {
   private final Tunnels tunnels;
   private final AtomicBoolean running = new AtomicBoolean(true);
   private final ReentrantLock polling = new ReentrantLock();
+  private final Runnable takeRequestsIn = this::takeRequestsIn;
   private final Thread poller;
 
   /** Peers of earlier versions, that cannot wake this one. */
@@ -123,7 +125,8 @@ public final class ObjectStreamServer implements AutoCloseable {
             idle::wake);
     this.fromHost = new Assembly(reception.from(true));
     this.fromNetwork = new Assembly(reception.from(false));
-    this.poller = Thread.ofPlatform().name("stream-server").daemon().unstarted(this::poll);
+    this.poller = CarryingThread.forPoller(this::poll, "stream-server");
+    this.poller.setDaemon(true);
     this.wakeup = new Wakeups.Key(driver.directory(), REQUEST_STREAM);
     if (Futex.isThere()) {
       try {
@@ -244,13 +247,18 @@ public final class ObjectStreamServer implements AutoCloseable {
     }
   }
 
-  private long pollOnce() {
-    Streams s = streams;
-    s.ipc.poll(fromHost, FRAGMENTS_AT_ONCE);
-    if (s.udp.poll(tunnels, FRAGMENTS_AT_ONCE) > 0) {
+  private void takeRequestsIn() {
+    streams.ipc.poll(fromHost, FRAGMENTS_AT_ONCE);
+    if (streams.udp.poll(tunnels, FRAGMENTS_AT_ONCE) > 0) {
       // Their senders wait to hear that there is room again.
       Wakeups.wake(Wakeups.Key.ofDriver(driver.directory()));
     }
+  }
+
+  private long pollOnce() {
+    Streams s = streams;
+    // The shard region and the shard only pass a request on, so this thread runs them itself.
+    CarryingThread.carryIfPossible(takeRequestsIn);
     boolean pressing = tunnels.attend();
     pressing |= reception.attend();
     long opened = reception.open();

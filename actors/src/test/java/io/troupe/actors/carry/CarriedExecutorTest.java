@@ -69,6 +69,32 @@ class CarriedExecutorTest {
     assertThat(whereATaskRuns("actors")).contains("actors");
   }
 
+  @Test
+  void aPollerLeavesTheActorsOfADiskDispatcherToTheirPool() throws Exception {
+    ActorRef<Where> routing = spawn(whereItRuns(), "all");
+    ActorRef<Where> disk = spawn(whereItRuns(), "actors");
+
+    String where = "";
+    for (int i = 0; !where.equals("poller") && i < 1_000; i++) {
+      where = askedByAPoller(routing);
+    }
+
+    assertThat(where).isEqualTo("poller");
+    for (int i = 0; i < 100; i++) {
+      assertThat(askedByAPoller(disk)).contains("actors");
+    }
+  }
+
+  private String askedByAPoller(ActorRef<Where> actor) throws Exception {
+    CompletableFuture<String> answer = new CompletableFuture<>();
+    Runnable ask =
+        () -> {
+          var unused = asked(actor).thenAccept(answer::complete);
+        };
+    CarryingThread.forPoller(() -> CarryingThread.carryIfPossible(ask), "poller").start();
+    return answer.get(10, TimeUnit.SECONDS);
+  }
+
   private static Behavior<Where> whereItRuns() {
     return Behaviors.receiveMessage(
         where -> {
