@@ -30,6 +30,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
+import io.troupe.actors.access.Steps;
 
 /** One connection of a guest: carries out what {@link Vocabulary} and {@link Screening} say. */
 record GuestVisit(
@@ -309,3 +310,4 @@ record GuestVisit(
     return answer.exceptionally(e -> Result.failed(Errno.EAGAIN, "an MRC does not answer"));
   }
 }
+

@@ -13,12 +13,16 @@ import io.troupe.actors.volume.VolumeCommand;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
+import io.troupe.actors.access.ChangeAuthorizer;
+import io.troupe.actors.access.Identity;
+import io.troupe.actors.access.Permissions;
+import io.troupe.actors.access.Steps;
 
 /**
  * Looks at inodes for a guest, and finds those alone that a path could lead it to: their numbers
  * are easy to guess.
  */
-record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways) {
+record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways) implements ChangeAuthorizer.Inodes {
   /** As many as PATH_MAX has room for; more are a circle that moves have shown. */
   private static final int DEEPEST = 2_048;
 
@@ -31,8 +35,8 @@ record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways) {
     return guest.grant().orElseThrow();
   }
 
-  /** Of whichever inode. */
-  CompletionStage<Result<Protection>> any(long inode) {
+  @Override
+  public CompletionStage<Result<Protection>> any(long inode) {
     return facts.of(new FileId(volume, inode), Name.NONE);
   }
 
@@ -51,8 +55,9 @@ record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways) {
                         + grant().place().orElseThrow().label()));
   }
 
-  /** The same, and behind a directory that it may not search. */
-  CompletionStage<Result<Protection>> find(Identity who, long inode, Name name) {
+  /** EACCES outside of the guest's tree, and below a directory that the guest may not search. */
+  @Override
+  public CompletionStage<Result<Protection>> find(Identity who, long inode, Name name) {
     return Steps.then(
         within(inode, name),
         found -> {
@@ -110,3 +115,4 @@ record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways) {
             Errno.EAGAIN, "the way to inode " + below.attributes().inode() + " is not known now");
   }
 }
+

@@ -26,6 +26,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
+import io.troupe.actors.access.ChangeAuthorizer;
+import io.troupe.actors.access.Identity;
+import io.troupe.actors.access.Permissions;
+import io.troupe.actors.access.Renumbering;
+import io.troupe.actors.access.Steps;
 
 /**
  * What becomes of a guest's request to one volume, which is in its {@link Vocabulary}: it passes,
@@ -89,7 +94,7 @@ record Screening(Lookout lookout) {
           grant().writes()
               ? seen(
                   c.writer().inode(), c, found -> Permissions.may(anybody(), found, Rights.WRITE))
-              : ChangeScreening.readOnly();
+              : ChangeAuthorizer.readOnly();
       default -> Steps.ok(command);
     };
   }
@@ -212,13 +217,13 @@ record Screening(Lookout lookout) {
     if (!grant().isLimited() || (seesAll() && grant().writes() && grant().users().isEmpty())) {
       return pass.apply(command, List.of());
     }
-    ChangeScreening changes = new ChangeScreening(lookout, uid);
+    ChangeAuthorizer changes = new ChangeAuthorizer(grant(), uid, lookout);
     return switch (command) {
       case VolumeCommand.Change c ->
-          Steps.then(changes.screen(c), p -> pass.apply(p.change(), p.sightings()));
+          Steps.then(changes.authorize(c), p -> pass.apply(p.change(), p.sightings()));
       case VolumeCommand.Durable c ->
           Steps.then(
-              changes.screen(c.change()),
+              changes.authorize(c.change()),
               p -> pass.apply(new VolumeCommand.Durable(p.change()), p.sightings()));
       case VolumeCommand.OpenFile c ->
           Steps.then(seen(c.inode(), c, found -> true), open -> pass.apply(open, List.of()));
@@ -243,7 +248,7 @@ record Screening(Lookout lookout) {
         ? Steps.then(
             lookout.find(who, inode, Name.NONE),
             found -> Steps.okIf(Permissions.may(who, found, Rights.WRITE), named, Errno.EACCES))
-        : ChangeScreening.readOnly();
+        : ChangeAuthorizer.readOnly();
   }
 
   /** Answers with where the content lies, if a capability is to be given for it. */
@@ -253,7 +258,7 @@ record Screening(Lookout lookout) {
       return Steps.failed(Errno.EINVAL, "rights " + use.rights());
     }
     if (writes && !grant().writes()) {
-      return ChangeScreening.readOnly();
+      return ChangeAuthorizer.readOnly();
     }
     Identity who = Identity.of(grant(), use.uid());
     return Steps.then(
@@ -293,3 +298,4 @@ record Screening(Lookout lookout) {
             : numbers.get().out(value));
   }
 }
+

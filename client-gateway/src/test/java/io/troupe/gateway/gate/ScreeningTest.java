@@ -51,6 +51,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import scala.runtime.BoxedUnit;
+import io.troupe.actors.access.Steps;
 
 /** A guest that has the cluster's users 2001 and 2002 as 1001 and 1002, with groups likewise. */
 final class ScreeningTest {
@@ -291,3 +292,4 @@ final class ScreeningTest {
         .isEqualTo(new Caller(IdMap.NOBODY, IdMap.NOBODY));
   }
 }
+

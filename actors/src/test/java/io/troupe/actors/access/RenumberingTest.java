@@ -1,9 +1,7 @@
-package io.troupe.gateway.gate;
+package io.troupe.actors.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.access.Grant;
-import io.troupe.actors.access.IdMap;
 import io.troupe.actors.fs.Caller;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

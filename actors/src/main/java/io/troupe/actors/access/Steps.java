@@ -1,4 +1,4 @@
-package io.troupe.gateway.gate;
+package io.troupe.actors.access;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -7,27 +7,27 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /** For checks that follow each other until one fails. */
-final class Steps {
+public final class Steps {
   private Steps() {}
 
-  static <T> CompletionStage<Result<T>> ok(T value) {
+  public static <T> CompletionStage<Result<T>> ok(T value) {
     return CompletableFuture.completedFuture(Result.ok(value));
   }
 
-  static <T> CompletionStage<Result<T>> failed(Errno errno, String detail) {
+  public static <T> CompletionStage<Result<T>> failed(Errno errno, String detail) {
     return CompletableFuture.completedFuture(Result.failed(errno, detail));
   }
 
-  static <T> CompletionStage<Result<T>> denied(String detail) {
+  public static <T> CompletionStage<Result<T>> denied(String detail) {
     return failed(Errno.EACCES, detail);
   }
 
   /** The value where that is so, else the error. */
-  static <T> CompletionStage<Result<T>> okIf(boolean isAllowed, T value, Errno otherwise) {
+  public static <T> CompletionStage<Result<T>> okIf(boolean isAllowed, T value, Errno otherwise) {
     return isAllowed ? ok(value) : failed(otherwise, "");
   }
 
-  static <T, U> CompletionStage<Result<U>> then(
+  public static <T, U> CompletionStage<Result<U>> then(
       CompletionStage<Result<T>> first, Function<T, CompletionStage<Result<U>>> next) {
     return first.thenCompose(
         result ->

@@ -1,7 +1,5 @@
-package io.troupe.gateway.gate;
+package io.troupe.actors.access;
 
-import io.troupe.actors.access.Grant;
-import io.troupe.actors.access.IdMap;
 import io.troupe.actors.fs.Attributes;
 import java.util.OptionalInt;
 import java.util.function.IntPredicate;
@@ -12,7 +10,7 @@ import java.util.function.IntPredicate;
  *
  * @param name tells those of one key apart
  */
-record Identity(String name, IntPredicate users, IntPredicate groups) {
+public record Identity(String name, IntPredicate users, IntPredicate groups) {
   private static final Identity ROOT = new Identity("root", uid -> true, gid -> true);
   private static final Identity NOBODY =
       new Identity("nobody", uid -> uid == IdMap.NOBODY, gid -> gid == IdMap.NOBODY);
@@ -20,7 +18,7 @@ record Identity(String name, IntPredicate users, IntPredicate groups) {
   /**
    * @param uid as the guest numbers it
    */
-  static Identity of(Grant grant, OptionalInt uid) {
+  public static Identity of(Grant grant, OptionalInt uid) {
     if (grant.users().isEmpty()) {
       return ROOT;
     }
@@ -35,20 +33,20 @@ record Identity(String name, IntPredicate users, IntPredicate groups) {
   }
 
   /** Whether the key maps no such user. */
-  boolean isNobody() {
+  public boolean isNobody() {
     return name.equals(NOBODY.name);
   }
 
-  boolean isRoot() {
+  public boolean isRoot() {
     return users.test(0);
   }
 
   /** As root does everything. */
-  boolean owns(Attributes a) {
+  public boolean owns(Attributes a) {
     return isRoot() || users.test(a.uid());
   }
 
-  boolean isIn(int group) {
+  public boolean isIn(int group) {
     return isRoot() || groups.test(group);
   }
 }

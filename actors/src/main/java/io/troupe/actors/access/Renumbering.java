@@ -1,7 +1,5 @@
-package io.troupe.gateway.gate;
+package io.troupe.actors.access;
 
-import io.troupe.actors.access.Grant;
-import io.troupe.actors.access.IdMap;
 import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
@@ -18,8 +16,8 @@ import java.util.OptionalInt;
  *
  * @param otherGroup of what a mapped user makes in a group that is not
  */
-record Renumbering(IdMap uids, IdMap gids, int otherGroup) {
-  static Optional<Renumbering> of(Grant grant) {
+public record Renumbering(IdMap uids, IdMap gids, int otherGroup) {
+  public static Optional<Renumbering> of(Grant grant) {
     return grant
         .users()
         .map(
@@ -30,7 +28,7 @@ record Renumbering(IdMap uids, IdMap gids, int otherGroup) {
 
   // ---- in
 
-  Caller in(Caller c) {
+  public Caller in(Caller c) {
     boolean isKnown = uids.find(c.uid()).isPresent();
     return new Caller(
         uids.toCluster(c.uid()),
@@ -39,7 +37,7 @@ record Renumbering(IdMap uids, IdMap gids, int otherGroup) {
   }
 
   /** Empty where it names somebody who is not mapped, but for who is shown as the owner. */
-  Optional<AttributeChange> in(AttributeChange change, Attributes of) {
+  public Optional<AttributeChange> in(AttributeChange change, Attributes of) {
     OptionalInt uid = in(uids, change.uid(), of.uid());
     OptionalInt gid = in(gids, change.gid(), of.gid());
     if (uid.isPresent() != change.uid().isPresent()
@@ -60,7 +58,7 @@ record Renumbering(IdMap uids, IdMap gids, int otherGroup) {
   /**
    * Of an ACL; empty where it names somebody who is not mapped or stands for several, or is none.
    */
-  Optional<byte[]> in(byte[] acl) {
+  public Optional<byte[]> in(byte[] acl) {
     return Acl.decode(acl)
         .filter(
             a ->
@@ -78,14 +76,14 @@ record Renumbering(IdMap uids, IdMap gids, int otherGroup) {
     return id == 0 && !map.reaches(0) && map.find(0).isEmpty() ? 0 : map.toClient(id);
   }
 
-  byte[] outAcl(byte[] acl) {
+  public byte[] outAcl(byte[] acl) {
     return Acl.decode(acl)
         .map(a -> a.renumbered(uid -> out(uids, uid), gid -> out(gids, gid)).encode())
         .orElse(acl);
   }
 
   /** Of whatever answer. */
-  Object out(Object value) {
+  public Object out(Object value) {
     return switch (value) {
       case Attributes a -> out(a);
       case FileDescription d -> out(d);

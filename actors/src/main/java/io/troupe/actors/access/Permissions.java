@@ -1,7 +1,5 @@
-package io.troupe.gateway.gate;
+package io.troupe.actors.access;
 
-import io.troupe.actors.access.Protection;
-import io.troupe.actors.access.Rights;
 import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
@@ -12,7 +10,7 @@ import io.troupe.actors.volume.AttributeChange;
  * nobody out who lies: an owner may do what a chmod would allow, and nobody has less than the
  * others.
  */
-final class Permissions {
+public final class Permissions {
   private static final int SET_UID = 04000;
   private static final int SET_GID = 02000;
   private static final int STICKY = 01000;
@@ -24,7 +22,7 @@ final class Permissions {
   /**
    * @param wanted bits of {@link Rights}
    */
-  static boolean may(Identity who, Protection to, int wanted) {
+  public static boolean may(Identity who, Protection to, int wanted) {
     Attributes a = to.attributes();
     if (who.owns(a) || (a.mode() & wanted) == wanted) {
       return true;
@@ -35,29 +33,29 @@ final class Permissions {
   }
 
   /** A program is read to be executed. */
-  static boolean mayOpen(Identity who, Protection to, int rights) {
+  public static boolean mayOpen(Identity who, Protection to, int rights) {
     return may(who, to, rights)
         || (rights == Rights.READ && to.attributes().isRegular() && may(who, to, Rights.SEARCH));
   }
 
   /** Others write to it only when it has lost its privileges. */
-  static boolean isPrivilegedFor(Identity who, Attributes a) {
+  public static boolean isPrivilegedFor(Identity who, Attributes a) {
     return !who.owns(a)
         && ((a.mode() & SET_UID) != 0
             || (a.mode() & (SET_GID | GROUP_EXECUTE)) == (SET_GID | GROUP_EXECUTE));
   }
 
   /** Whether it may take only its own names out of a directory. */
-  static boolean isStickyFor(Identity who, Attributes directory) {
+  public static boolean isStickyFor(Identity who, Attributes directory) {
     return (directory.mode() & STICKY) != 0 && !who.owns(directory);
   }
 
   /** Without set-group-id, of what is no directory and belongs to a group of others. */
-  static int modeFor(Identity who, int mode, int group) {
+  public static int modeFor(Identity who, int mode, int group) {
     return who.isIn(group) ? mode : mode & ~SET_GID;
   }
 
-  static boolean mayChange(Identity who, Protection to, AttributeChange change) {
+  public static boolean mayChange(Identity who, Protection to, AttributeChange change) {
     Attributes a = to.attributes();
     if (change.isOfReader()) {
       return mayOpen(who, to, Rights.READ);
@@ -75,7 +73,7 @@ final class Permissions {
     return isOfOwner ? who.owns(a) : may(who, to, Rights.WRITE);
   }
 
-  static boolean mayReadXattr(Identity who, Protection to, Name name) {
+  public static boolean mayReadXattr(Identity who, Protection to, Name name) {
     return isIn(name, "trusted.")
         ? who.isRoot()
         : isIn(name, "system.") || isIn(name, "security.") || may(who, to, Rights.READ);
@@ -84,7 +82,7 @@ final class Permissions {
   /**
    * @param removes which a write does to the capabilities of a program
    */
-  static boolean mayChangeXattr(Identity who, Protection to, Name name, boolean removes) {
+  public static boolean mayChangeXattr(Identity who, Protection to, Name name, boolean removes) {
     if (Acl.isName(name)) {
       return who.owns(to.attributes());
     }

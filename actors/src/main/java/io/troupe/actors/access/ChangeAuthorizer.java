@@ -1,8 +1,5 @@
-package io.troupe.gateway.gate;
+package io.troupe.actors.access;
 
-import io.troupe.actors.access.Grant;
-import io.troupe.actors.access.Protection;
-import io.troupe.actors.access.Rights;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Acl;
@@ -24,24 +21,34 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Whether a guest with a limited key may make a change. Pure but for what its {@link Lookout} is
- * told.
+ * Decides whether a client with a restricted key may make a namespace change. The gate applies these
+ * rules to single changes, the MRC to each change of a deferred batch, and a mount to predict
+ * whether it may defer a change.
+ *
+ * @param uid the calling user, as the client numbers users; empty for any user of the key
  */
-record ChangeScreening(Lookout lookout, OptionalInt uid) {
+public record ChangeAuthorizer(Grant grant, OptionalInt uid, Inodes inodes) {
+  /** The source of inode permissions. */
+  public interface Inodes {
+    /** Looks up an inode and a name in it; EACCES if no path of the key leads the user there. */
+    CompletionStage<Result<Protection>> find(Identity who, long inode, Name name);
+
+    /** Looks up an inode without checking the path to it. */
+    CompletionStage<Result<Protection>> any(long inode);
+  }
+
   private static final int WRITE_INTO = Rights.WRITE | Rights.SEARCH;
 
   /** In the cluster's numbers, with the names on which that it is allowed rests. */
-  record Passed(VolumeCommand.Change change, List<Sighting> sightings) {
-    Passed(VolumeCommand.Change change) {
+  public record Passed(VolumeCommand.Change change, List<Sighting> sightings) {
+    public Passed(VolumeCommand.Change change) {
       this(change, List.of());
     }
   }
 
-  private Grant grant() {
-    return lookout.grant();
-  }
+  
 
-  CompletionStage<Result<Passed>> screen(VolumeCommand.Change change) {
+  public CompletionStage<Result<Passed>> authorize(VolumeCommand.Change change) {
     if (!grant().writes() && !(change instanceof VolumeCommand.CreateFile c && !c.exclusive())) {
       return readOnly();
     }
@@ -118,7 +125,7 @@ record ChangeScreening(Lookout lookout, OptionalInt uid) {
     };
   }
 
-  static <T> CompletionStage<Result<T>> readOnly() {
+  public static <T> CompletionStage<Result<T>> readOnly() {
     return Steps.failed(Errno.EROFS, "this client's key allows no changes");
   }
 
@@ -150,13 +157,13 @@ record ChangeScreening(Lookout lookout, OptionalInt uid) {
       Errno otherwise,
       Predicate<Protection> rule) {
     return Steps.then(
-        lookout.find(who, inode, Name.NONE),
+        inodes.find(who, inode, Name.NONE),
         found -> Steps.okIf(rule.test(found), new Passed(change), otherwise));
   }
 
   private CompletionStage<Result<Protection>> writable(Identity who, long directory, Name name) {
     return Steps.then(
-        lookout.find(who, directory, name),
+        inodes.find(who, directory, name),
         found -> Steps.okIf(Permissions.may(who, found, WRITE_INTO), found, Errno.EACCES));
   }
 
@@ -171,7 +178,7 @@ record ChangeScreening(Lookout lookout, OptionalInt uid) {
   private CompletionStage<Result<Passed>> create(VolumeCommand.CreateFile c) {
     Identity who = as(c.caller());
     return Steps.then(
-        lookout.find(who, c.parent(), c.name()),
+        inodes.find(who, c.parent(), c.name()),
         directory -> {
           VolumeCommand.Change create =
               new VolumeCommand.CreateFile(
@@ -210,7 +217,7 @@ record ChangeScreening(Lookout lookout, OptionalInt uid) {
           if (directory.target() == 0 || !(isSticky || (moves && !who.isRoot()))) {
             return Steps.ok(seen);
           }
-          return lookout
+          return inodes
               .any(directory.target())
               .thenCompose(
                   found -> {
@@ -247,7 +254,7 @@ record ChangeScreening(Lookout lookout, OptionalInt uid) {
   private CompletionStage<Result<Passed>> setAttributes(
       Identity who, VolumeCommand.SetAttributes c) {
     return Steps.then(
-        lookout.find(who, c.inode(), Name.NONE),
+        inodes.find(who, c.inode(), Name.NONE),
         found -> {
           Attributes a = found.attributes();
           Optional<AttributeChange> change =
