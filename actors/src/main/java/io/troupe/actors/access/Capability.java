@@ -13,21 +13,25 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * An MRC's word that the bearer of one key may read or write one file. Big endian:
+ * An MRC's word that the bearer of one key may read or write one file, or a run of files with
+ * consecutive inode numbers. Big endian:
  *
  * <pre>
  *   | format u8 | signer uuid | its key's number i64 | bearer uuid | volume uuid | inode i64 |
- *   | rights u8 | view i32 | until, ms i64 | OSDs u16 | each a uuid | HMAC-SHA-256 of all before |
+ *   | rights u8 | view i32 | until, ms i64 | OSDs u16 | each a uuid |
+ *   | only in format 2: files u16 | HMAC-SHA-256 of all before |
  * </pre>
  *
  * @param bearer the id of the client's key
  * @param rights {@link Rights#READ}, {@link Rights#WRITE} or both
  * @param osds where the content lies in that view
+ * @param files how many inode numbers it covers, beginning with that of {@code file}
  */
 public record Capability(
     NodeId signer,
@@ -37,11 +41,13 @@ public record Capability(
     int rights,
     int view,
     Instant until,
-    List<OsdId> osds) {
+    List<OsdId> osds,
+    int files) {
   /** With the seconds in which a gate remembers ways, less than a minute. */
   public static final Duration VALIDITY = Duration.ofSeconds(50);
 
   private static final byte FORMAT = 1;
+  private static final byte FORMAT_OF_RUN = 2;
   private static final String HMAC = "HmacSHA256";
   private static final int SIGNATURE_BYTES = 32;
   private static final int UUID_BYTES = 16;
@@ -52,17 +58,48 @@ public record Capability(
     osds = List.copyOf(osds);
   }
 
+  /** For one file. */
+  public Capability(
+      NodeId signer,
+      long keyNumber,
+      UUID bearer,
+      FileId file,
+      int rights,
+      int view,
+      Instant until,
+      List<OsdId> osds) {
+    this(signer, keyNumber, bearer, file, rights, view, until, osds, 1);
+  }
+
+  public boolean covers(FileId other) {
+    return other.volume().equals(file.volume())
+        && Long.compareUnsigned(other.inode() - file.inode(), files) < 0;
+  }
+
+  public List<FileId> covered() {
+    return IntStream.range(0, files)
+        .mapToObj(i -> new FileId(file.volume(), file.inode() + i))
+        .toList();
+  }
+
+  private static int length(int osds, boolean isRun) {
+    return FIXED_BYTES + osds * UUID_BYTES + (isRun ? Short.BYTES : 0) + SIGNATURE_BYTES;
+  }
+
   public boolean allows(int wanted) {
     return (rights & wanted) == wanted;
   }
 
   /** As it is handed to the client. */
   public byte[] signed(byte[] secret) {
-    ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES + osds.size() * UUID_BYTES + SIGNATURE_BYTES);
-    put(out.put(FORMAT), signer.uuid()).putLong(keyNumber);
+    ByteBuffer out = ByteBuffer.allocate(length(osds.size(), files > 1));
+    put(out.put(files > 1 ? FORMAT_OF_RUN : FORMAT), signer.uuid()).putLong(keyNumber);
     put(put(out, bearer), file.volume().uuid()).putLong(file.inode());
     out.put((byte) rights).putInt(view).putLong(until.toEpochMilli()).putShort((short) osds.size());
     osds.forEach(osd -> put(out, osd.uuid()));
+    if (files > 1) {
+      out.putShort((short) files);
+    }
     return out.put(signature(out.array(), secret)).array();
   }
 
@@ -73,11 +110,12 @@ public record Capability(
   /** What it says, whoever has signed it; empty for what is none. */
   public static Optional<Capability> read(byte[] signed) {
     ByteBuffer in = ByteBuffer.wrap(signed);
-    if (signed.length < FIXED_BYTES || in.get() != FORMAT) {
+    int format = signed.length < FIXED_BYTES ? 0 : in.get();
+    if (format != FORMAT && format != FORMAT_OF_RUN) {
       return Optional.empty();
     }
     int osds = Short.toUnsignedInt(in.getShort(FIXED_BYTES - Short.BYTES));
-    if (signed.length != FIXED_BYTES + osds * UUID_BYTES + SIGNATURE_BYTES) {
+    if (signed.length != length(osds, format == FORMAT_OF_RUN)) {
       return Optional.empty();
     }
     return Optional.of(
@@ -89,7 +127,8 @@ public record Capability(
             in.get(),
             in.getInt(),
             Instant.ofEpochMilli(in.getLong()),
-            osds(in)));
+            osds(in),
+            format == FORMAT_OF_RUN ? Short.toUnsignedInt(in.getShort()) : 1));
   }
 
   private static List<OsdId> osds(ByteBuffer in) {

@@ -21,8 +21,8 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Decides whether a client with a restricted key may make a namespace change. The gate applies these
- * rules to single changes, the MRC to each change of a deferred batch, and a mount to predict
+ * Decides whether a client with a restricted key may make a namespace change. The gate applies
+ * these rules to single changes, the MRC to each change of a deferred batch, and a mount to predict
  * whether it may defer a change.
  *
  * @param uid the calling user, as the client numbers users; empty for any user of the key
@@ -45,8 +45,6 @@ public record ChangeAuthorizer(Grant grant, OptionalInt uid, Inodes inodes) {
       this(change, List.of());
     }
   }
-
-  
 
   public CompletionStage<Result<Passed>> authorize(VolumeCommand.Change change) {
     if (!grant().writes() && !(change instanceof VolumeCommand.CreateFile c && !c.exclusive())) {
@@ -123,6 +121,16 @@ public record ChangeAuthorizer(Grant grant, OptionalInt uid, Inodes inodes) {
               file -> Permissions.mayChangeXattr(who, file, c.name(), true));
       case VolumeCommand.Retire c -> Steps.denied("");
     };
+  }
+
+  /** Whether the user may write to a file, and so take a voucher for it. */
+  public CompletionStage<Result<Protection>> authorizeWrite(long inode) {
+    Identity who = Identity.of(grant, uid);
+    return grant.writes()
+        ? Steps.then(
+            inodes.find(who, inode, Name.NONE),
+            found -> Steps.okIf(Permissions.may(who, found, Rights.WRITE), found, Errno.EACCES))
+        : readOnly();
   }
 
   public static <T> CompletionStage<Result<T>> readOnly() {

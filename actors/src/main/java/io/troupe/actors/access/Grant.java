@@ -6,6 +6,7 @@ import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -50,6 +51,18 @@ public record Grant(boolean writes, Optional<Place> place, Optional<Users> users
   /** Whether MRCs and OSDs have to look at each file. */
   public boolean isLimited() {
     return !writes || place.isPresent() || users.isPresent();
+  }
+
+  /** Whether every inode of the key's volumes is reachable and readable. */
+  public boolean seesAll() {
+    return root() == FileId.ROOT_INODE && users.map(u -> u.uids().reaches(0)).orElse(true);
+  }
+
+  /** The cluster's number of a user of the client. */
+  public OptionalInt userInCluster(OptionalInt uid) {
+    return uid.isEmpty() || users.isEmpty()
+        ? uid
+        : OptionalInt.of(users.get().uids().toCluster(uid.getAsInt()));
   }
 
   public boolean has(VolumeId volume) {

@@ -1,5 +1,6 @@
 package io.troupe.actors.access;
 
+import io.troupe.actors.delegation.Claimed;
 import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
@@ -88,6 +89,7 @@ public record Renumbering(IdMap uids, IdMap gids, int otherGroup) {
       case Attributes a -> out(a);
       case FileDescription d -> out(d);
       case CreatedFile c -> new CreatedFile(out(c.file()), c.created());
+      case Claimed c -> new Claimed(c.inodes().stream().map(this::out).toList(), c.at());
       case DirectoryPage p ->
           new DirectoryPage(
               p.entries().stream()
@@ -98,6 +100,11 @@ public record Renumbering(IdMap uids, IdMap gids, int otherGroup) {
               p.next());
       default -> value;
     };
+  }
+
+  /** The owner that the client sees for an owner in the cluster. */
+  public Caller shown(Caller owner) {
+    return new Caller(out(uids, owner.uid()), out(gids, owner.gid()), owner.masked());
   }
 
   private Attributes out(Attributes a) {

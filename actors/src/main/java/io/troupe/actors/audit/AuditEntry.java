@@ -142,6 +142,11 @@ public record AuditEntry(
     return new AuditEntry(time, by, action, target, to, detail, errno);
   }
 
+  /** With a further remark in its detail. */
+  public AuditEntry noting(String remark) {
+    return new AuditEntry(at, by, action, target, to, (detail + " " + remark).strip(), errno);
+  }
+
   public AuditEntry endedWith(int number) {
     return new AuditEntry(at, by, action, target, to, detail, number);
   }

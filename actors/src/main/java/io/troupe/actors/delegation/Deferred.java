@@ -1,17 +1,27 @@
 package io.troupe.actors.delegation;
 
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.serialization.Added;
 import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.VolumeCommand;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
+import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * A change that a mount has answered by itself, since it held all that it concerns alone, and hands
- * over later. Each says what it has found: one that comes after its mount was given up takes
- * nothing away that others have done since.
+ * A change that a mount has answered by itself, because it held exclusive delegations for all that
+ * the change concerns, and that it sends to the MRC later. Each records the state that the mount
+ * saw, so that a change that arrives after the mount lost its delegations does not undo the work of
+ * other clients.
  */
 public sealed interface Deferred {
   /** For so long it may be handed over, and is carried out once. */
@@ -19,6 +29,22 @@ public sealed interface Deferred {
 
   /** When it was answered, by the clock of the MRC. */
   FileTime at();
+
+  /** The inodes whose permissions decide whether a restricted key may do this. */
+  List<Long> guardedBy();
+
+  /** A change that a client could also ask the MRC for directly. */
+  sealed interface Mutation extends Deferred {
+    /** The calling user, as the client numbers users; empty if unknown. */
+    OptionalInt uid();
+
+    /**
+     * The equivalent direct request. Authorization, validation and the audit log work on that form.
+     *
+     * @param unanswered fills the request's {@code replyTo}; nothing is sent to it
+     */
+    VolumeCommand.Change asChange(ActorRef<?> unanswered);
+  }
 
   /**
    * A new inode with its name.
@@ -38,11 +64,92 @@ public sealed interface Deferred {
       Caller caller,
       Optional<XLocSet> xlocs,
       Optional<byte[]> target)
-      implements Deferred {}
+      implements Mutation {
+    @Override
+    public OptionalInt uid() {
+      return OptionalInt.of(caller.uid());
+    }
 
-  record Link(FileTime at, long parent, Name name, long inode) implements Deferred {}
+    @Override
+    public List<Long> guardedBy() {
+      return List.of(parent);
+    }
 
-  record Unlink(FileTime at, long parent, Name name, long inode) implements Deferred {}
+    @Override
+    public VolumeCommand.Change asChange(ActorRef<?> unanswered) {
+      ActorRef<Result<Attributes>> replyTo = unanswered.unsafeUpcast();
+      if ((mode & FileType.MASK) == FileType.DIRECTORY.bits()) {
+        return new VolumeCommand.MakeDirectory(parent, name, mode, caller, replyTo);
+      }
+      return (mode & FileType.MASK) == FileType.SYMLINK.bits()
+          ? new VolumeCommand.MakeSymlink(
+              parent, name, target.orElseGet(() -> new byte[0]), caller, replyTo)
+          : new VolumeCommand.MakeNode(parent, name, mode, rdev, caller, replyTo);
+    }
+
+    public Make named(Name other) {
+      return new Make(at, parent, other, inode, mode, rdev, caller, xlocs, target);
+    }
+  }
+
+  record Link(FileTime at, long parent, Name name, long inode, @Added OptionalInt uid)
+      implements Mutation {
+    public Link(FileTime at, long parent, Name name, long inode) {
+      this(at, parent, name, inode, OptionalInt.empty());
+    }
+
+    @Override
+    public List<Long> guardedBy() {
+      return List.of(parent, inode);
+    }
+
+    @Override
+    public VolumeCommand.Change asChange(ActorRef<?> unanswered) {
+      return new VolumeCommand.Link(inode, parent, name, unanswered.unsafeUpcast());
+    }
+
+    public Link named(Name other) {
+      return new Link(at, parent, other, inode, uid);
+    }
+  }
+
+  record Unlink(FileTime at, long parent, Name name, long inode, @Added OptionalInt uid)
+      implements Mutation {
+    public Unlink(FileTime at, long parent, Name name, long inode) {
+      this(at, parent, name, inode, OptionalInt.empty());
+    }
+
+    @Override
+    public List<Long> guardedBy() {
+      return List.of(parent);
+    }
+
+    @Override
+    public VolumeCommand.Change asChange(ActorRef<?> unanswered) {
+      return new VolumeCommand.Unlink(parent, name, unanswered.unsafeUpcast());
+    }
+
+    public Unlink named(Name other) {
+      return new Unlink(at, parent, other, inode, uid);
+    }
+  }
+
+  record RemoveDirectory(FileTime at, long parent, Name name, long inode, OptionalInt uid)
+      implements Mutation {
+    @Override
+    public List<Long> guardedBy() {
+      return List.of(parent);
+    }
+
+    @Override
+    public VolumeCommand.Change asChange(ActorRef<?> unanswered) {
+      return new VolumeCommand.RemoveDirectory(parent, name, unanswered.unsafeUpcast());
+    }
+
+    public RemoveDirectory named(Name other) {
+      return new RemoveDirectory(at, parent, other, inode, uid);
+    }
+  }
 
   /**
    * Of a directory only within its parent.
@@ -50,12 +157,61 @@ public sealed interface Deferred {
    * @param replaced what had the new name; 0 for nothing
    */
   record Rename(
-      FileTime at, long parent, Name name, long inode, long newParent, Name newName, long replaced)
-      implements Deferred {}
+      FileTime at,
+      long parent,
+      Name name,
+      long inode,
+      long newParent,
+      Name newName,
+      long replaced,
+      @Added OptionalInt uid)
+      implements Mutation {
+    public Rename(
+        FileTime at,
+        long parent,
+        Name name,
+        long inode,
+        long newParent,
+        Name newName,
+        long replaced) {
+      this(at, parent, name, inode, newParent, newName, replaced, OptionalInt.empty());
+    }
 
-  record SetAttributes(FileTime at, long inode, AttributeChange change) implements Deferred {}
+    @Override
+    public List<Long> guardedBy() {
+      return List.of(parent, newParent);
+    }
 
-  /** See {@link io.troupe.actors.volume.VolumeCommand.ReportSize}. */
+    @Override
+    public VolumeCommand.Change asChange(ActorRef<?> unanswered) {
+      RenameMode mode = replaced == 0 ? RenameMode.NO_REPLACE : RenameMode.REPLACE;
+      return new VolumeCommand.Rename(
+          parent, name, newParent, newName, mode, unanswered.unsafeUpcast());
+    }
+
+    public Rename named(Name from, Name to, long replacing) {
+      return new Rename(at, parent, from, inode, newParent, to, replacing, uid);
+    }
+  }
+
+  record SetAttributes(FileTime at, long inode, AttributeChange change, @Added OptionalInt uid)
+      implements Mutation {
+    public SetAttributes(FileTime at, long inode, AttributeChange change) {
+      this(at, inode, change, OptionalInt.empty());
+    }
+
+    @Override
+    public List<Long> guardedBy() {
+      return List.of(inode);
+    }
+
+    @Override
+    public VolumeCommand.Change asChange(ActorRef<?> unanswered) {
+      return new VolumeCommand.SetAttributes(inode, change, unanswered.unsafeUpcast());
+    }
+  }
+
+  /** See {@link VolumeCommand.ReportSize}. */
   record ReportSize(
       FileTime at,
       long inode,
@@ -63,5 +219,38 @@ public sealed interface Deferred {
       long sizeBytes,
       FileTime mtime,
       boolean clearPrivileges)
-      implements Deferred {}
+      implements Mutation {
+    @Override
+    public OptionalInt uid() {
+      return OptionalInt.empty();
+    }
+
+    @Override
+    public List<Long> guardedBy() {
+      return List.of(inode);
+    }
+
+    @Override
+    public VolumeCommand.Change asChange(ActorRef<?> unanswered) {
+      return new VolumeCommand.ReportSize(
+          inode, truncateEpoch, sizeBytes, mtime, clearPrivileges, unanswered.unsafeUpcast());
+    }
+  }
+
+  /** A voucher that the mount has drawn from its {@linkplain VolumeCommand.Allow allowance}. */
+  record Vouch(FileTime at, VolumeCommand.Writer writer, long reachBytes) implements Deferred {
+    @Override
+    public List<Long> guardedBy() {
+      return List.of(writer.inode());
+    }
+  }
+
+  /** See {@link VolumeCommand.ReturnVoucher}. */
+  record ReturnVoucher(FileTime at, VolumeCommand.Writer writer, long reachBytes)
+      implements Deferred {
+    @Override
+    public List<Long> guardedBy() {
+      return List.of();
+    }
+  }
 }

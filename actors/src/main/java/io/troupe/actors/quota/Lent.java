@@ -9,7 +9,7 @@ public record Lent(Amount total, Verdict verdict) {
   /** Whether that is enough. */
   public enum Verdict {
     GIVEN,
-    /** Not now; vouchers have room that may come back. */
+    /** Not now; vouchers or allowances have room that may come back. */
     NOT_YET,
     REFUSED,
     /** A partition has not answered. */

@@ -1,10 +1,17 @@
 package io.troupe.actors.quota;
 
+import io.troupe.actors.serialization.Added;
+
 /**
  * What a partition answers the first one, which wants all room back.
  *
  * @param total all that it has ever returned
  * @param taken by its inodes and vouchers
- * @param vouchedBytes of that by vouchers
+ * @param vouchedBytes of that by vouchers and allowances
+ * @param vouchedFiles of that by allowances
  */
-public record Returned(Amount total, Amount taken, long vouchedBytes) {}
+public record Returned(Amount total, Amount taken, long vouchedBytes, @Added long vouchedFiles) {
+  public Amount vouched() {
+    return new Amount(vouchedBytes, vouchedFiles);
+  }
+}

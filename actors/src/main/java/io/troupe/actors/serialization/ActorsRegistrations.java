@@ -1,6 +1,7 @@
 package io.troupe.actors.serialization;
 
 import io.troupe.actors.access.Protection;
+import io.troupe.actors.access.Restriction;
 import io.troupe.actors.access.SecretWanted;
 import io.troupe.actors.across.Climbed;
 import io.troupe.actors.across.Share;
@@ -69,6 +70,7 @@ import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.Lent;
 import io.troupe.actors.quota.Quota;
+import io.troupe.actors.quota.QuotaScope;
 import io.troupe.actors.quota.Returned;
 import io.troupe.actors.quota.Voucher;
 import io.troupe.actors.replica.ByteRange;
@@ -381,5 +383,15 @@ public final class ActorsRegistrations implements KryoRegistrations {
         VolumeCommand.Audit.class,
         VolumeCommand.ReadAudit.class,
         SecretWanted.class);
+    r.addAll(
+        720,
+        Restriction.class,
+        QuotaScope.class,
+        VolumeCommand.GetReservation.class,
+        VolumeCommand.Allow.class,
+        VolumeCommand.ReturnAllowances.class,
+        Deferred.Vouch.class,
+        Deferred.ReturnVoucher.class,
+        Deferred.RemoveDirectory.class);
   }
 }

@@ -1,6 +1,7 @@
 package io.troupe.actors.volume;
 
 import io.troupe.actors.access.Protection;
+import io.troupe.actors.access.Restriction;
 import io.troupe.actors.across.Climbed;
 import io.troupe.actors.across.Share;
 import io.troupe.actors.across.TransactionId;
@@ -31,6 +32,7 @@ import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.Lent;
 import io.troupe.actors.quota.Quota;
+import io.troupe.actors.quota.QuotaScope;
 import io.troupe.actors.quota.Returned;
 import io.troupe.actors.quota.Voucher;
 import io.troupe.actors.serialization.Added;
@@ -114,6 +116,13 @@ public sealed interface VolumeCommand {
   record GetProtection(long inode, Name name, ActorRef<Result<Protection>> replyTo)
       implements Read {}
 
+  /**
+   * For a gate: the unused part of a restricted key's reservation, from this inode number on.
+   * ENOENT if the number is used, or was not reserved for that grant.
+   */
+  record GetReservation(long inode, String grant, ActorRef<Result<Reserved>> replyTo)
+      implements Read {}
+
   /** This partition's part of these accounts. */
   record GetQuotas(List<Account> accounts, ActorRef<Result<List<Quota>>> replyTo) implements Read {
     public GetQuotas {
@@ -169,6 +178,30 @@ public sealed interface VolumeCommand {
 
   /** The writer needs its voucher no further than that. */
   record ReturnVoucher(Writer writer, long reachBytes, ActorRef<Result<Done>> replyTo)
+      implements Asked {}
+
+  /**
+   * Asks for an <i>allowance</i>: quota that counts as taken until deferred changes of the holder
+   * use it or the holder returns it. The answer is all of {@code wanted}, or {@link Amount#NONE}
+   * near a limit. Repeating the request grants no more.
+   *
+   * @param number grows with each request of the holder
+   * @param inode a writable inode in the scope's trees, which a gate checks
+   */
+  record Allow(
+      long holder,
+      long number,
+      long inode,
+      QuotaScope scope,
+      Amount wanted,
+      ActorRef<Result<Amount>> replyTo)
+      implements Asked {}
+
+  /** How long a holder may draw on an allowance, counted from its request. */
+  Duration ALLOWANCE_VALIDITY = Duration.ofSeconds(1);
+
+  /** Frees the rest of the holder's allowances up to that number. The MRC has all their uses. */
+  record ReturnAllowances(long holder, long upTo, ActorRef<Result<Done>> replyTo)
       implements Asked {}
 
   /**
@@ -281,8 +314,23 @@ public sealed interface VolumeCommand {
 
   int MAX_CLAIMED = 1_024;
 
-  /** Asks for some numbers of inodes to be, and where their content goes. */
-  record Reserve(ActorRef<Result<Reserved>> replyTo) implements Asked {}
+  /**
+   * Asks for numbers of future inodes, and where their content goes.
+   *
+   * @param usesAllowances false of a client that does not know of the volume's quotas, if any
+   * @param previous the last number of the client's previous reservation; 0 for none
+   * @param grant set by a gate for a restricted key, which may use only numbers reserved with it
+   */
+  record Reserve(
+      ActorRef<Result<Reserved>> replyTo,
+      @Added boolean usesAllowances,
+      @Added long previous,
+      @Added String grant)
+      implements Asked {
+    public Reserve(ActorRef<Result<Reserved>> replyTo) {
+      this(replyTo, false, 0, "");
+    }
+  }
 
   /**
    * Changes that a holder has answered by itself, to be carried out in this order, each once. It is
@@ -290,6 +338,7 @@ public sealed interface VolumeCommand {
    *
    * @param first the number of the first; those of a holder count from 1 in each partition
    * @param opens files among those that it makes which the session has open
+   * @param restriction set by a gate for a restricted key
    */
   record HandOver(
       long holder,
@@ -297,13 +346,27 @@ public sealed interface VolumeCommand {
       List<Deferred> changes,
       List<Long> opens,
       ActorRef<SessionEvent> session,
-      ActorRef<Result<Taken>> replyTo)
+      ActorRef<Result<Taken>> replyTo,
+      @Added Optional<Restriction> restriction)
       implements Repeatable {
     public HandOver {
       changes = List.copyOf(changes);
       opens = List.copyOf(opens);
     }
+
+    public HandOver(
+        long holder,
+        long first,
+        List<Deferred> changes,
+        List<Long> opens,
+        ActorRef<SessionEvent> session,
+        ActorRef<Result<Taken>> replyTo) {
+      this(holder, first, changes, opens, session, replyTo, Optional.empty());
+    }
   }
+
+  /** Changes in one {@link HandOver}: some milliseconds of an MRC. */
+  int MAX_HANDED_OVER = 256;
 
   // ---- who watches
 

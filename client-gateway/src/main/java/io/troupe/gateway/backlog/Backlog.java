@@ -2,6 +2,7 @@ package io.troupe.gateway.backlog;
 
 import io.troupe.actors.delegation.Deferred;
 import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.volume.VolumeCommand;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -22,9 +23,6 @@ import java.util.function.LongConsumer;
 final class Backlog {
   /** So many are sent though nobody waits for them. */
   static final int FULL_BATCH = 128;
-
-  /** Some milliseconds of an MRC. */
-  private static final int MAX_BATCH = 256;
 
   private static final int MAX_CHANGES = 1_024;
 
@@ -130,7 +128,7 @@ final class Backlog {
     }
     long first = waiting.getFirst().noted().number();
     List<Deferred> changes =
-        waiting.stream().limit(MAX_BATCH).map(w -> w.noted().change()).toList();
+        waiting.stream().limit(VolumeCommand.MAX_HANDED_OVER).map(w -> w.noted().change()).toList();
     Map<Long, Long> opens = new HashMap<>(open);
     opens.values().removeIf(number -> number >= first + changes.size());
     sent.addAll(opens.keySet());

@@ -1,6 +1,7 @@
 package io.troupe.gateway.backlog;
 
 import com.sun.security.auth.module.UnixSystem;
+import io.troupe.actors.access.Grant;
 import io.troupe.actors.delegation.Deferred;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.serialization.KryoSerializer;
@@ -11,6 +12,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -25,6 +27,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
+import java.util.UUID;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.Logger;
@@ -33,6 +36,8 @@ import org.slf4j.LoggerFactory;
 /**
  * A shelf of files, each locked by its process. Others may write to the directory, too: only files
  * of this user count.
+ *
+ * @param volume names the files that this shelf hands over
  */
 public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer serializer)
     implements BacklogShelf, BacklogFile.Codec {
@@ -64,6 +69,21 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
         LOG.warn("file={} event=not-removed cause=\"{}\"", path, e.toString());
       }
     }
+  }
+
+  /**
+   * The shelf of a client with that grant. The changes of a restricted key have the key's user
+   * numbers and need its reservations, so only a mount with the same grant may hand them over.
+   */
+  public static BacklogDirectory of(
+      Path directory, VolumeId volume, Optional<Grant> grant, KryoSerializer serializer) {
+    VolumeId name =
+        grant
+            .filter(Grant::isLimited)
+            .map(g -> (volume + " " + g.words()).getBytes(StandardCharsets.UTF_8))
+            .map(bytes -> new VolumeId(UUID.nameUUIDFromBytes(bytes)))
+            .orElse(volume);
+    return new BacklogDirectory(directory, name, serializer);
   }
 
   @Override

@@ -1,7 +1,9 @@
 package io.troupe.gateway.backlog;
 
+import io.troupe.actors.access.Grant;
 import io.troupe.actors.delegation.Claimed;
 import io.troupe.actors.delegation.Taken;
+import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -30,6 +32,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
@@ -42,8 +46,8 @@ public final class Backlogs {
   /** Longer than it is tried to take a mount over. */
   private static final Duration KEPT_OPEN = Duration.ofMinutes(2);
 
-  /** A claim, numbers, and the change. */
-  private static final int TRIES = 3;
+  /** A claim, numbers, an allowance, and the change. */
+  private static final int TRIES = 4;
 
   /**
    * What it works with.
@@ -57,7 +61,11 @@ public final class Backlogs {
       Holder holder,
       Timer timer,
       MrcClock clock,
-      Supplier<NewOpens> opens) {}
+      Supplier<NewOpens> opens) {
+    boolean hasQuotas() {
+      return cluster.has(volume, VolumeFeature.QUOTAS);
+    }
+  }
 
   /** Tells what a change comes to. */
   interface Foresight {
@@ -73,7 +81,7 @@ public final class Backlogs {
     REPORT
   }
 
-  private record Lane(Courier courier, ReservedNumbers numbers) {}
+  private record Lane(Courier courier, ReservedNumbers numbers, HeldAllowances allowances) {}
 
   private record Wish(
       PartitionId partition, Lane lane, Kind kind, Memo memo, Foresight foresight) {}
@@ -111,7 +119,7 @@ public final class Backlogs {
       PartitionId partition, Kind kind, Memo memo, Foresight foresight) {
     return deferring
         .filter(d -> d.pace().isBrisk(around.timer().nanos(), kind != Kind.REPORT))
-        .filter(d -> around.holder().areTaken() && around.mrc().syncsLater() && !isSeenOneByOne())
+        .filter(d -> around.holder().areTaken() && around.mrc().syncsLater() && mayDefer())
         .flatMap(
             d -> lanes.computeIfAbsent(partition.number(), number -> lane(d.shelf(), partition)))
         .filter(lane -> lane.courier().isWelcome())
@@ -119,10 +127,40 @@ public final class Backlogs {
         .orElseGet(Backlogs::none);
   }
 
-  /** Whether the cluster has to allow, count or note each change before it is answered. */
-  private boolean isSeenOneByOne() {
-    return around.mrc().isWatched(around.volume())
-        || around.cluster().has(around.volume(), VolumeFeature.QUOTAS);
+  /** MRCs of release 0.2 neither authorize, charge nor audit deferred changes. */
+  private boolean mayDefer() {
+    return around.cluster().grant().map(Grant::writes).orElse(true)
+        && (around.cluster().view().protocol() >= Protocol.BULK_TRANSFERS
+            || !(around.mrc().isWatched(around.volume()) || around.hasQuotas()));
+  }
+
+  /**
+   * MRCs of release 0.2 do not know {@link io.troupe.actors.delegation.Deferred.RemoveDirectory}.
+   */
+  boolean defersRemoveDirectory() {
+    return around.cluster().view().protocol() >= Protocol.BULK_TRANSFERS;
+  }
+
+  /**
+   * Issues a voucher from this mount's allowance; completes with false if the MRC has to be asked.
+   *
+   * @param heldBytes how far the writer's voucher reaches so far
+   */
+  public CompletionStage<Boolean> vouch(
+      VolumeCommand.Writer writer, int truncateEpoch, long heldBytes, long reachBytes) {
+    return deferOfWriter(
+        writer, (f, places) -> f.vouch(writer, truncateEpoch, heldBytes, reachBytes));
+  }
+
+  /** Shortens a voucher; completes with false if the MRC has to be told. */
+  public CompletionStage<Boolean> returnVoucher(VolumeCommand.Writer writer, long reachBytes) {
+    return deferOfWriter(writer, (f, places) -> f.returnVoucher(writer, reachBytes));
+  }
+
+  private CompletionStage<Boolean> deferOfWriter(VolumeCommand.Writer writer, Foresight foresight) {
+    return defer(
+            PartitionId.ofInode(around.volume(), writer.inode()), Kind.REPORT, Memo.NONE, foresight)
+        .thenApply(Optional::isPresent);
   }
 
   private static CompletionStage<Optional<Foreseen>> none() {
@@ -132,7 +170,13 @@ public final class Backlogs {
   private Optional<Lane> lane(BacklogShelf shelf, PartitionId partition) {
     return shelf
         .begin(partition.number(), around.holder().id())
-        .map(entry -> new Lane(courier(entry), new ReservedNumbers(around, partition)));
+        .map(this::courier)
+        .map(
+            courier ->
+                new Lane(
+                    courier,
+                    new ReservedNumbers(around, partition),
+                    new HeldAllowances(around, partition, courier)));
   }
 
   private CompletionStage<Optional<Foreseen>> attempt(Wish wish, int tries) {
@@ -144,17 +188,25 @@ public final class Backlogs {
           lacksNumbers.set(place.isEmpty());
           return place;
         };
+    List<Foreseen.Cost> uncovered = new ArrayList<>(1);
     Holder.Deferral outcome =
         around
             .holder()
             .defer(
                 wish.partition().number(),
                 courier.notBeforeLast(FileTime.of(around.clock().instant())),
+                wish.memo().uid(),
                 forecast -> wish.foresight().of(forecast, places),
-                change -> courier.add(change, wish.kind() == Kind.OPENING, wish.memo()));
+                change -> add(wish, change, uncovered::add));
     if (outcome instanceof Holder.Deferral.Made(Foreseen change)) {
       courier.added();
       return CompletableFuture.completedFuture(Optional.of(change));
+    }
+    if (tries > 1 && !uncovered.isEmpty()) {
+      return wish.lane()
+          .allowances()
+          .more(uncovered.getFirst())
+          .thenCompose(isGranted -> isGranted ? attempt(wish, tries - 1) : none());
     }
     if (tries == 1 || !(lacksNumbers.get() || outcome instanceof Holder.Deferral.Unclaimed)) {
       return none();
@@ -169,6 +221,26 @@ public final class Backlogs {
               }
               return isAnswered ? attempt(wish, tries - 1) : none();
             });
+  }
+
+  /**
+   * Adds a change to the backlog, if the mount has the quota for it.
+   *
+   * @param uncovered is told the cost, if no allowance covers it
+   */
+  private boolean add(Wish wish, Foreseen change, Consumer<Foreseen.Cost> uncovered) {
+    BooleanSupplier add =
+        () -> wish.lane().courier().add(change, wish.kind() == Kind.OPENING, wish.memo());
+    Optional<Foreseen.Cost> cost =
+        change.cost().filter(c -> !c.amount().isNone() && around.hasQuotas());
+    if (cost.isEmpty()) {
+      return add.getAsBoolean();
+    }
+    if (wish.lane().allowances().covers(cost.get())) {
+      return wish.lane().allowances().draw(cost.get(), add);
+    }
+    uncovered.accept(cost.get());
+    return false;
   }
 
   private CompletionStage<Boolean> claim(PartitionId partition, Holder.Deferral.Unclaimed wanted) {

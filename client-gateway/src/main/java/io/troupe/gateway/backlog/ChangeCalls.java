@@ -223,6 +223,16 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
         r -> new VolumeCommand.Unlink(parent, name, r));
   }
 
+  public CompletionStage<Result<Done>> removeDirectory(long parent, Name name) {
+    boolean mayDefer = backlogs.filter(Backlogs::defersRemoveDirectory).isPresent();
+    return done(
+        parent,
+        Memo.ofCall(),
+        (f, places) -> mayDefer ? f.removeDirectory(parent, name) : Optional.empty(),
+        () -> {},
+        r -> new VolumeCommand.RemoveDirectory(parent, name, r));
+  }
+
   /**
    * @param beforeMrc is run where that is asked
    */
@@ -253,8 +263,7 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
       Function<ActorRef<Result<Attributes>>, VolumeCommand.Repeatable> command) {
     Supplier<CompletionStage<Result<Attributes>>> atMrc =
         () -> mrc.about(inode).once(partition(inode), memo, command);
-    return change(
-        inode, kind, Memo.NONE, foresight, Foreseen::attributes, same -> atMrc.get(), atMrc);
+    return change(inode, kind, memo, foresight, Foreseen::attributes, same -> atMrc.get(), atMrc);
   }
 
   public CompletionStage<Result<Attributes>> setAttributes(long inode, AttributeChange change) {

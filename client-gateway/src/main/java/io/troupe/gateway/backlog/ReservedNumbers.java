@@ -42,16 +42,21 @@ final class ReservedNumbers {
   /** Asks once, unless that is under way; completes with whether there are some. */
   CompletionStage<Boolean> more() {
     CompletableFuture<Boolean> answered = new CompletableFuture<>();
+    long previous;
     synchronized (this) {
       if (!asked.isDone()) {
         return asked;
       }
       asked = answered;
+      previous = places.isEmpty() ? 0 : first + places.size() - 1;
     }
     long nanos = around.timer().nanos();
     Instant when = around.clock().ownInstant();
     CompletionStage<Result<Reserved>> answer =
-        around.cluster().askVolume(partition, VolumeCommand.Reserve::new);
+        around
+            .cluster()
+            .askVolume(
+                partition, r -> new VolumeCommand.Reserve(r, around.hasQuotas(), previous, ""));
     var unused =
         answer.whenComplete(
             (result, failure) -> {

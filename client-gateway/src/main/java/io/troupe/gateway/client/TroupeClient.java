@@ -487,7 +487,7 @@ public final class TroupeClient implements AutoCloseable {
 
   /** For {@link VolumeFileSystem#keepBacklogsIn}: files in a local directory. */
   public BacklogShelf shelf(VolumeId volume, Path directory) {
-    return new BacklogDirectory(directory, volume, KryoSerializer.of(system.get()));
+    return BacklogDirectory.of(directory, volume, cluster.grant(), KryoSerializer.of(system.get()));
   }
 
   private synchronized VolumeFileSystem fileSystem(VolumeRecord v, Consistency consistency) {

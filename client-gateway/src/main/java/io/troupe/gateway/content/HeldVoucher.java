@@ -50,7 +50,7 @@ final class HeldVoucher {
   }
 
   /** What is asked for: who goes on writing gets as much to spare as it has written. */
-  record Wish(VolumeCommand.Writer writer, long reachBytes, long spareBytes) {}
+  record Wish(VolumeCommand.Writer writer, long heldBytes, long reachBytes, long spareBytes) {}
 
   /**
    * Asks for more, unless somebody does: then that answer is waited for. EBUSY where writers have
@@ -78,7 +78,11 @@ final class HeldVoucher {
       }
       runBegin = runBegin < 0 || runBegin > sizeBytes ? sizeBytes : runBegin;
       wish =
-          new Wish(next(), Math.max(end, reach), Math.min(MOST_SPARE_BYTES, sizeBytes - runBegin));
+          new Wish(
+              next(),
+              reach,
+              Math.max(end, reach),
+              Math.min(MOST_SPARE_BYTES, sizeBytes - runBegin));
     }
     var unused =
         ask.apply(wish)
@@ -122,6 +126,6 @@ final class HeldVoucher {
     }
     reach = used;
     runBegin = -1;
-    return Optional.of(new Wish(next(), used, 0));
+    return Optional.of(new Wish(next(), used, used, 0));
   }
 }

@@ -6,21 +6,31 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.quota.Voucher;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.backlog.Backlogs;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.ports.Mrc;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 
 /**
  * Asks for vouchers before files of a volume with quotas grow, and returns what is left of them.
+ *
+ * @param backlogs issue vouchers without a round trip, for files whose changes are deferred
  */
-public record Vouching(BooleanSupplier hasQuotas, Mrc mrc, Timer timer) {
+public record Vouching(
+    BooleanSupplier hasQuotas, Mrc mrc, Timer timer, Optional<Backlogs> backlogs) {
   /** Others return what they have to spare within two seconds. */
   private static final Duration PATIENCE = Duration.ofSeconds(4);
 
   private static final Duration PAUSE = Duration.ofMillis(100);
+
+  public Vouching(BooleanSupplier hasQuotas, Mrc mrc, Timer timer) {
+    this(hasQuotas, mrc, timer, Optional.empty());
+  }
 
   /** Whether a write may reach so far without a question. */
   boolean admits(OpenInode open, int truncateEpoch, long end) {
@@ -41,7 +51,7 @@ public record Vouching(BooleanSupplier hasQuotas, Mrc mrc, Timer timer) {
             truncateEpoch,
             open.content().sizeBytes(),
             end,
-            wish -> ask(open.file(), wish),
+            wish -> obtain(open.file(), truncateEpoch, wish),
             wish -> giveBack(open.file(), wish),
             timer::nanos)
         .thenCompose(
@@ -59,8 +69,23 @@ public record Vouching(BooleanSupplier hasQuotas, Mrc mrc, Timer timer) {
             });
   }
 
+  private CompletionStage<Result<Voucher>> obtain(FileId file, int epoch, HeldVoucher.Wish wish) {
+    long reach = wish.reachBytes() + wish.spareBytes();
+    return deferred(b -> b.vouch(wish.writer(), epoch, wish.heldBytes(), reach))
+        .thenCompose(
+            isIssued ->
+                isIssued
+                    ? CompletableFuture.completedFuture(Result.ok(new Voucher(epoch, reach)))
+                    : ask(file, wish));
+  }
+
+  private CompletionStage<Boolean> deferred(Function<Backlogs, CompletionStage<Boolean>> attempt) {
+    return backlogs.map(attempt).orElseGet(() -> CompletableFuture.completedFuture(false));
+  }
+
+  /** After all deferred changes, since removals among them free quota. */
   private CompletionStage<Result<Voucher>> ask(FileId file, HeldVoucher.Wish wish) {
-    return mrc.about(file.inode())
+    return mrc.across()
         .ask(
             file.partition(),
             r -> new VolumeCommand.Vouch(wish.writer(), wish.reachBytes(), wish.spareBytes(), r));
@@ -72,6 +97,17 @@ public record Vouching(BooleanSupplier hasQuotas, Mrc mrc, Timer timer) {
   }
 
   private void giveBack(FileId file, HeldVoucher.Wish wish) {
+    var unused =
+        deferred(b -> b.returnVoucher(wish.writer(), wish.reachBytes()))
+            .thenAccept(
+                isDeferred -> {
+                  if (!isDeferred) {
+                    tellReturn(file, wish);
+                  }
+                });
+  }
+
+  private void tellReturn(FileId file, HeldVoucher.Wish wish) {
     CompletionStage<Result<Done>> unused =
         mrc.about(file.inode())
             .ask(

@@ -7,12 +7,16 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.quota.Amount;
+import io.troupe.actors.quota.QuotaScope;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.AttributeRules;
+import io.troupe.actors.volume.VolumeCommand;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
@@ -28,12 +32,17 @@ public final class Forecast {
   private final HeldCache cache;
   private final int partition;
   private final FileTime now;
+  private final OptionalInt uid;
+  private final Optional<KeyRights> rights;
   private final Set<Long> unclaimed = new LinkedHashSet<>(0);
 
   /** Of all but those that are named. */
   private IntFunction<List<Long>> likely = most -> List.of();
 
-  Forecast(HeldCache cache, int partition, FileTime now) {
+  Forecast(
+      HeldCache cache, int partition, FileTime now, OptionalInt uid, Optional<KeyRights> rights) {
+    this.uid = uid;
+    this.rights = rights;
     this.cache = cache;
     this.partition = partition;
     this.now = now;
@@ -101,17 +110,23 @@ public final class Forecast {
                       place.inode(),
                       mode,
                       rdev,
-                      caller,
+                      rights.map(r -> r.shown(caller)).orElse(caller),
                       target.map(t -> t.length).orElse(0),
                       now);
               Optional<XLocSet> xlocs = Optional.of(place.xlocs()).filter(x -> made.isRegular());
+              Caller owner =
+                  rights
+                      .map(r -> r.ownerOfNew(directory.get(), caller))
+                      .orElseGet(() -> new Caller(made.uid(), made.gid()));
+              QuotaScope scope = new QuotaScope(owner.uid(), owner.gid(), made.trees());
               return new Foreseen(
                   new Deferred.Make(
                       now, parent, name, made.inode(), mode, rdev, caller, xlocs, target),
                   List.of(
                       made,
                       AttributeRules.touched(directory.get(), made.isDirectory() ? 1 : 0, now)),
-                  List.of(new Held.Entry(parent, name, made.inode())));
+                  List.of(new Held.Entry(parent, name, made.inode())),
+                  Optional.of(new Foreseen.Cost(parent, scope, Amount.ONE_FILE)));
             });
   }
 
@@ -127,7 +142,7 @@ public final class Forecast {
     }
     return Optional.of(
         new Foreseen(
-            new Deferred.Link(now, parent, name, inode),
+            new Deferred.Link(now, parent, name, inode, uid),
             List.of(
                 AttributeRules.linked(linked.get(), 1, now),
                 AttributeRules.touched(directory.get(), 0, now)),
@@ -143,10 +158,27 @@ public final class Forecast {
     }
     return Optional.of(
         new Foreseen(
-            new Deferred.Unlink(now, parent, name, found.get().inode()),
+            new Deferred.Unlink(now, parent, name, found.get().inode(), uid),
             List.of(
                 AttributeRules.linked(found.get(), -1, now),
                 AttributeRules.touched(directory.get(), 0, now)),
+            List.of(new Held.Entry(parent, name, 0))));
+  }
+
+  public Optional<Foreseen> removeDirectory(long parent, Name name) {
+    long inode = cache.target(parent, name);
+    if (inode <= 0 || !cache.isEmpty(inode)) {
+      return Optional.empty();
+    }
+    Optional<Attributes> directory = directory(parent);
+    Optional<Attributes> found = directory(inode);
+    if (directory.isEmpty() || found.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        new Foreseen(
+            new Deferred.RemoveDirectory(now, parent, name, inode, uid),
+            List.of(found.get().withLinks(0), AttributeRules.touched(directory.get(), -1, now)),
             List.of(new Held.Entry(parent, name, 0))));
   }
 
@@ -184,7 +216,7 @@ public final class Forecast {
     replaced.ifPresent(a -> inodes.add(AttributeRules.linked(a, -1, now)));
     return Optional.of(
         new Foreseen(
-            new Deferred.Rename(now, parent, name, moved.inode(), newParent, newName, there),
+            new Deferred.Rename(now, parent, name, moved.inode(), newParent, newName, there, uid),
             inodes,
             List.of(
                 new Held.Entry(parent, name, 0),
@@ -198,9 +230,43 @@ public final class Forecast {
         .map(
             a ->
                 new Foreseen(
-                    new Deferred.SetAttributes(now, inode, change),
+                    new Deferred.SetAttributes(now, inode, change, uid),
                     List.of(AttributeRules.changed(a, change, now)),
                     List.of()));
+  }
+
+  /**
+   * A voucher from the mount's allowance.
+   *
+   * @param heldBytes how far the writer's voucher reaches so far
+   */
+  public Optional<Foreseen> vouch(
+      VolumeCommand.Writer writer, int epoch, long heldBytes, long reachBytes) {
+    return claimed(writer.inode())
+        .filter(
+            a ->
+                a.isRegular()
+                    && a.truncateEpoch() == epoch
+                    && reachBytes <= Attributes.MAX_SIZE_BYTES)
+        .map(
+            a -> {
+              QuotaScope scope = QuotaScope.of(rights.map(r -> r.inCluster(a)).orElse(a));
+              Amount more =
+                  Amount.ofBytes(Math.max(0, reachBytes - Math.max(heldBytes, a.sizeBytes())));
+              return new Foreseen(
+                  new Deferred.Vouch(now, writer, reachBytes),
+                  List.of(a),
+                  List.of(),
+                  Optional.of(new Foreseen.Cost(a.inode(), scope, more)));
+            });
+  }
+
+  public Optional<Foreseen> returnVoucher(VolumeCommand.Writer writer, long reachBytes) {
+    return claimed(writer.inode())
+        .map(
+            a ->
+                new Foreseen(
+                    new Deferred.ReturnVoucher(now, writer, reachBytes), List.of(a), List.of()));
   }
 
   public Optional<Foreseen> reportSize(

@@ -3,12 +3,28 @@ package io.troupe.gateway.delegation;
 import io.troupe.actors.delegation.Deferred;
 import io.troupe.actors.delegation.Subjects;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.quota.Amount;
+import io.troupe.actors.quota.QuotaScope;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 
 /** A change that is answered before the MRC has it, and what it leaves behind. */
 public final class Foreseen {
+  /**
+   * The quota that a change takes.
+   *
+   * @param inode the file that grows, or the directory of the new inode
+   */
+  public record Cost(long inode, QuotaScope scope, Amount amount) {
+    /** False if the mount does not know the cluster's number of the owner or group. */
+    public boolean hasKnownScope() {
+      return scope.uid() != KeyRights.UNKNOWN && scope.gid() != KeyRights.UNKNOWN;
+    }
+  }
+
   private final Deferred change;
+  private final Optional<Cost> cost;
 
   /** As they are afterwards; first the one that it is about. */
   final List<Attributes> inodes;
@@ -17,11 +33,21 @@ public final class Foreseen {
   private final List<Long> subjects = new ArrayList<>(6);
 
   Foreseen(Deferred change, List<Attributes> inodes, List<Held.Entry> entries) {
+    this(change, inodes, entries, Optional.empty());
+  }
+
+  Foreseen(
+      Deferred change, List<Attributes> inodes, List<Held.Entry> entries, Optional<Cost> cost) {
+    this.cost = cost;
     this.change = change;
     this.inodes = inodes;
     this.entries = entries;
     inodes.forEach(a -> subjects.add(a.inode()));
     entries.forEach(e -> subjects.add(Subjects.ofName(e.directory(), e.name())));
+  }
+
+  public Optional<Cost> cost() {
+    return cost;
   }
 
   public Deferred change() {

@@ -2,6 +2,7 @@ package io.troupe.gateway.delegation;
 
 import io.troupe.actors.delegation.Subjects;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import java.util.ArrayList;
@@ -43,6 +44,9 @@ final class Held {
 
     /** It has no extended attributes but those that it has inherited. */
     boolean isBare;
+
+    /** Its owner in the cluster's numbering when a deferred change created it. */
+    Optional<Caller> creator = Optional.empty();
 
     List<Name> missingXattrs = List.of();
 
@@ -106,6 +110,15 @@ final class Held {
       }
     }
     return found;
+  }
+
+  /** Whether any known name of a directory leads somewhere. */
+  boolean hasNames(long directory) {
+    return entries
+        .subMap(Subjects.firstIn(directory), true, Subjects.lastIn(directory), true)
+        .values()
+        .stream()
+        .anyMatch(e -> e.directory() == directory && e.inode() != 0);
   }
 
   void incomplete(long directory) {

@@ -6,6 +6,7 @@ import io.troupe.actors.delegation.Subjects;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
@@ -143,6 +144,17 @@ final class HeldCache {
 
   // ---- changes that are deferred
 
+  Optional<Held.Inode> held(long inode) {
+    return held.inode(inode);
+  }
+
+  /** Whether a directory is known to have no entries. */
+  boolean isEmpty(long directory) {
+    return !stamps.isChanging(directory)
+        && held.inode(directory).filter(d -> d.isComplete).isPresent()
+        && !held.hasNames(directory);
+  }
+
   boolean isClaimed(long inode) {
     return held.inode(inode).filter(i -> i.isClaimed).isPresent();
   }
@@ -195,6 +207,7 @@ final class HeldCache {
       if (made.xlocs().isPresent()) {
         becomesSoleWriter(inode);
       }
+      inode.creator = change.cost().map(cost -> new Caller(cost.scope().uid(), cost.scope().gid()));
       inode.missingXattrs = Held.ACLS;
     }
   }

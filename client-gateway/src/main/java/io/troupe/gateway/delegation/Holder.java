@@ -21,6 +21,7 @@ import java.util.Arrays;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -196,11 +197,13 @@ public final class Holder implements Delegations {
   /**
    * Answers a change here, if that may be. No recall comes between its steps.
    *
+   * @param uid the calling user, if known
    * @param backlog takes it, or says that it does not; blocks for nothing
    */
   public Deferral defer(
       int partition,
       FileTime now,
+      OptionalInt uid,
       Function<Forecast, Optional<Foreseen>> wish,
       Predicate<Foreseen> backlog) {
     synchronized (cache) {
@@ -208,8 +211,13 @@ public final class Holder implements Delegations {
           || terms.map(t -> t.leftNanos(partition)).orElse(0L) <= 0) {
         return new Deferral.None();
       }
-      Forecast forecast = new Forecast(cache, partition, now);
-      Optional<Foreseen> change = wish.apply(forecast).filter(backlog);
+      Optional<KeyRights> rights = KeyRights.of(cache, around.cluster().grant());
+      Forecast forecast = new Forecast(cache, partition, now, uid, rights);
+      Optional<Foreseen> change =
+          wish.apply(forecast)
+              .filter(
+                  c -> rights.map(r -> r.allow(c.change(), around.session().get())).orElse(true))
+              .filter(backlog);
       if (change.isPresent()) {
         cache.deferred(change.get());
         reach.deferred();

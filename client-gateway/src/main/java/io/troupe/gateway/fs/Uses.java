@@ -26,11 +26,16 @@ record Uses(VolumeId volume, ClusterPort cluster, Mrc mrc, HeldCapabilities capa
     }
     FileId file = new FileId(volume, inode);
     return cluster.grant().isPresent()
-        ? mrc.whileUnanswered(() -> capabilities.open(file, OptionalInt.of(uid), rights))
-        : mrc.ask(
-            file.partition(),
-            r ->
-                new VolumeCommand.Audit(
-                    AuditEntry.ofUse(Mrc.requester(OptionalInt.of(uid)), inode, rights), r));
+        ? mrc.about(inode)
+            .behindDeferred(
+                file.partition(),
+                () ->
+                    mrc.whileUnanswered(() -> capabilities.open(file, OptionalInt.of(uid), rights)))
+        : mrc.about(inode)
+            .ask(
+                file.partition(),
+                r ->
+                    new VolumeCommand.Audit(
+                        AuditEntry.ofUse(Mrc.requester(OptionalInt.of(uid)), inode, rights), r));
   }
 }

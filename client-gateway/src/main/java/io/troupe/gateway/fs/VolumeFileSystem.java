@@ -201,7 +201,11 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     this.space = new FileSpace(cluster, mrc);
     this.checker = new Checker(cluster, mrc, volume, retry, io::isThere);
     this.vouching =
-        new Vouching(() -> cluster.has(volume, VolumeFeature.QUOTAS), mrc, retry.timer());
+        new Vouching(
+            () -> cluster.has(volume, VolumeFeature.QUOTAS),
+            mrc,
+            retry.timer(),
+            changes.backlogs());
     this.uses = new Uses(volume, cluster, mrc, new HeldCapabilities(cluster, retry.timer()));
     FileContent content = new FileContent(mrc, io, retry, this.clock, rewrites, vouching);
     this.opener =
@@ -456,11 +460,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> removeDirectory(long parent, Name name) {
-    return mrc.across()
-        .once(
-            PartitionId.ofInode(volume, parent),
-            Memo.ofCall(),
-            r -> new VolumeCommand.RemoveDirectory(parent, name, r));
+    return changes.removeDirectory(parent, name);
   }
 
   @Override

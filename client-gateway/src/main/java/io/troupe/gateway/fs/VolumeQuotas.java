@@ -174,6 +174,9 @@ public final class VolumeQuotas {
         Thread.sleep(POLL);
       }
     }
+    if (!limit.isNone()) {
+      Thread.sleep(VolumeCommand.ALLOWANCE_VALIDITY); // those that were granted under the old limit
+    }
   }
 
   /** All accounts that have a limit or use anything; none before the volume's first quota. */

@@ -2,12 +2,17 @@ package io.troupe.gateway.gate;
 
 import io.troupe.actors.access.Grant;
 import io.troupe.actors.access.Protection;
+import io.troupe.actors.access.Rights;
+import io.troupe.actors.access.Steps;
 import io.troupe.actors.audit.AuditEntry;
+import io.troupe.actors.delegation.Reserved;
+import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
@@ -16,6 +21,7 @@ import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Causes;
 import io.troupe.actors.security.Security;
 import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.gateway.relay.DirectRequests;
@@ -25,12 +31,14 @@ import io.troupe.sharding.Entities;
 import io.troupe.sharding.Registry;
 import io.troupe.sharding.security.Signer;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
-import io.troupe.actors.access.Steps;
 
 /** One connection of a guest: carries out what {@link Vocabulary} and {@link Screening} say. */
 record GuestVisit(
@@ -77,6 +85,11 @@ record GuestVisit(
       entities.askForNewer();
       asker.tell(
           Result.failed(Errno.EAGAIN, "this node does not keep partition " + partition.get()));
+    } else if (grant().isLimited()
+        && Vocabulary.defers(command)
+        && registry.view().protocol() < Protocol.BULK_TRANSFERS) {
+      // An MRC of an earlier release would ignore the restriction.
+      asker.tell(Result.failed(Errno.EAGAIN, "not all nodes can check deferred changes yet"));
     } else if (locksOf(command).filter(sessions::hasEnded).isPresent()) {
       asker.tell(Result.failed(Errno.EAGAIN, "the session was given up"));
     } else {
@@ -155,8 +168,8 @@ record GuestVisit(
     Screening screening =
         new Screening(new Lookout(guest, c.file().volume(), this::ofMaster, ways));
     pass(
-        screening
-            .screen(c.file().inode(), c.command())
+        orReserved(
+                c.file(), () -> screening.screen(c.file().inode(), c.command()), run -> c.command())
             .thenApply(
                 r ->
                     r instanceof Result.Failed<ReplicaCommand> f && f.errno() == Errno.EAGAIN
@@ -203,24 +216,82 @@ record GuestVisit(
   private void use(RelayCommand.Use use, ActorRef<Object> asker) {
     PartitionId partition = use.file().partition();
     Screening screening = screening(partition, Optional.empty());
-    Supplier<Optional<AuditEntry>> entry =
-        () ->
-            Optional.of(
-                AuditEntry.ofUse(screening.requester(use.uid()), use.file().inode(), use.rights()));
+    Function<Permit, Optional<AuditEntry>> entry =
+        permit -> Optional.of(permit.entry(screening.requester(use.uid()), use.file()));
+    CompletionStage<Result<Permit>> screened =
+        orReserved(
+            use.file(),
+            () ->
+                screening
+                    .screen(use)
+                    .thenApply(
+                        r -> r.map(xlocs -> new Permit(use.rights(), xlocs.stream().toList()))),
+            run -> new Permit(Rights.READ | Rights.WRITE, run.places()));
     pass(
         Steps.then(
-            screening.screen(use),
-            xlocs -> audit(partition, entry).thenApply(noted -> noted.map(done -> xlocs))),
-        xlocs ->
+            screened,
+            permit ->
+                audit(partition, () -> entry.apply(permit))
+                    .thenApply(noted -> noted.map(done -> permit))),
+        permit ->
             asker.tell(
                 Result.ok(
-                    xlocs
-                        .filter(x -> grant().isLimited())
-                        .map(x -> signer.sign(guest, use.file(), use.rights(), x))
-                        .orElseGet(() -> new byte[0]))),
+                    grant().isLimited() && !permit.places().isEmpty()
+                        ? signer.sign(guest, use.file(), permit.rights(), permit.places())
+                        : new byte[0])),
         partition,
-        entry,
+        () -> entry.apply(new Permit(use.rights(), List.of())),
         asker);
+  }
+
+  /**
+   * What a capability is to allow.
+   *
+   * @param places one for a file, several for a run of reserved numbers, none for no capability
+   */
+  private record Permit(int rights, List<XLocSet> places) {
+    AuditEntry entry(Requester by, FileId file) {
+      AuditEntry entry = AuditEntry.ofUse(by, file.inode(), rights);
+      return places.size() > 1 ? entry.noting("reserved=" + places.size()) : entry;
+    }
+  }
+
+  /**
+   * Checks access to a file whose creation may still be deferred. A restricted key has access to
+   * the unused inode numbers that were reserved for it.
+   */
+  private <T> CompletionStage<Result<T>> orReserved(
+      FileId file, Supplier<CompletionStage<Result<T>>> check, Function<Reserved, T> ofReserved) {
+    if (!grant().isLimited()
+        || registry.view().protocol() < Protocol.BULK_TRANSFERS
+        || registry.view().partition(file.partition()).isEmpty()) {
+      return check.get();
+    }
+    return check
+        .get()
+        .thenCompose(
+            result ->
+                isMissing(result)
+                    ? reservation(file)
+                        .thenCompose(
+                            // The file may have been created between the two reads.
+                            run ->
+                                isMissing(run)
+                                    ? check.get()
+                                    : CompletableFuture.completedFuture(run.map(ofReserved)))
+                    : CompletableFuture.completedFuture(result));
+  }
+
+  private static boolean isMissing(Result<?> result) {
+    return result instanceof Result.Failed<?> f && f.errno() == Errno.ENOENT;
+  }
+
+  private CompletionStage<Result<Reserved>> reservation(FileId file) {
+    return answered(
+        entities.ask(
+            file.partition(),
+            r -> new VolumeCommand.GetReservation(file.inode(), grant().words(), r),
+            LIMIT));
   }
 
   /**
@@ -310,4 +381,3 @@ record GuestVisit(
     return answer.exceptionally(e -> Result.failed(Errno.EAGAIN, "an MRC does not answer"));
   }
 }
-

@@ -1,8 +1,12 @@
 package io.troupe.gateway.gate;
 
+import io.troupe.actors.access.ChangeAuthorizer;
 import io.troupe.actors.access.Grant;
+import io.troupe.actors.access.Identity;
+import io.troupe.actors.access.Permissions;
 import io.troupe.actors.access.Protection;
 import io.troupe.actors.access.Rights;
+import io.troupe.actors.access.Steps;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Name;
@@ -13,16 +17,13 @@ import io.troupe.actors.volume.VolumeCommand;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
-import io.troupe.actors.access.ChangeAuthorizer;
-import io.troupe.actors.access.Identity;
-import io.troupe.actors.access.Permissions;
-import io.troupe.actors.access.Steps;
 
 /**
  * Looks at inodes for a guest, and finds those alone that a path could lead it to: their numbers
  * are easy to guess.
  */
-record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways) implements ChangeAuthorizer.Inodes {
+record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways)
+    implements ChangeAuthorizer.Inodes {
   /** As many as PATH_MAX has room for; more are a circle that moves have shown. */
   private static final int DEEPEST = 2_048;
 
@@ -115,4 +116,3 @@ record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways) implem
             Errno.EAGAIN, "the way to inode " + below.attributes().inode() + " is not known now");
   }
 }
-

@@ -1,8 +1,13 @@
 package io.troupe.gateway.gate;
 
+import io.troupe.actors.access.ChangeAuthorizer;
 import io.troupe.actors.access.Grant;
+import io.troupe.actors.access.Identity;
+import io.troupe.actors.access.Permissions;
 import io.troupe.actors.access.Protection;
+import io.troupe.actors.access.Renumbering;
 import io.troupe.actors.access.Rights;
+import io.troupe.actors.access.Steps;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -10,7 +15,6 @@ import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Acl;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.XLocSet;
-import io.troupe.actors.id.FileId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.volume.Attempt;
@@ -26,11 +30,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
-import io.troupe.actors.access.ChangeAuthorizer;
-import io.troupe.actors.access.Identity;
-import io.troupe.actors.access.Permissions;
-import io.troupe.actors.access.Renumbering;
-import io.troupe.actors.access.Steps;
 
 /**
  * What becomes of a guest's request to one volume, which is in its {@link Vocabulary}: it passes,
@@ -49,20 +48,16 @@ record Screening(Lookout lookout) {
 
   /** Whether each inode of the volume may be read. */
   private boolean seesAll() {
-    return grant().root() == FileId.ROOT_INODE && anybody().isRoot();
+    return grant().seesAll();
+  }
+
+  private BatchScreening batches() {
+    return new BatchScreening(lookout);
   }
 
   /** For the audit log. */
   Requester requester(OptionalInt uid) {
-    return new Requester(
-        lookout.guest().name(),
-        uid.isEmpty()
-            ? uid
-            : OptionalInt.of(
-                grant()
-                    .users()
-                    .map(u -> u.uids().toCluster(uid.getAsInt()))
-                    .orElse(uid.getAsInt())));
+    return new Requester(lookout.guest().name(), grant().userInCluster(uid));
   }
 
   static OptionalInt uidOf(Attempt attempt) {
@@ -79,8 +74,11 @@ record Screening(Lookout lookout) {
       case VolumeCommand.Relaxed c ->
           Steps.then(read(c.read()), read -> Steps.ok(new VolumeCommand.Relaxed(c.maxAge(), read)));
       case VolumeCommand.Read c -> Steps.then(read(c), Steps::ok);
-      case VolumeCommand.Claim c when grant().isLimited() ->
-          Steps.ok(new VolumeCommand.Claim(c.holder(), List.of(), c.replyTo()));
+      case VolumeCommand.Claim c when grant().isLimited() -> batches().screen(c);
+      case VolumeCommand.Reserve c when grant().isLimited() -> batches().screen(c);
+      case VolumeCommand.Allow c when grant().isLimited() -> batches().screen(c);
+      case VolumeCommand.HandOver c when grant().isLimited() ->
+          Steps.failed(Errno.EINVAL, "a guest names its changes");
       case VolumeCommand.Watch c ->
           seesAll()
               ? Steps.ok(c)
@@ -181,7 +179,10 @@ record Screening(Lookout lookout) {
               Errno.EACCES);
       case VolumeCommand.GetUsage _, VolumeCommand.ListQuotas _, VolumeCommand.ReadAudit _ ->
           Steps.ok(read);
-      case VolumeCommand.Follow _, VolumeCommand.FollowAll _, VolumeCommand.GetProtection _ ->
+      case VolumeCommand.Follow _,
+          VolumeCommand.FollowAll _,
+          VolumeCommand.GetProtection _,
+          VolumeCommand.GetReservation _ ->
           Steps.denied("");
     };
   }
@@ -214,7 +215,8 @@ record Screening(Lookout lookout) {
         pass =
             (passed, seen) ->
                 Steps.ok(new VolumeCommand.Once(attempt.by(requester(uid), seen), passed));
-    if (!grant().isLimited() || (seesAll() && grant().writes() && grant().users().isEmpty())) {
+    boolean mayChangeAll = seesAll() && grant().writes() && grant().users().isEmpty();
+    if (!grant().isLimited() || (mayChangeAll && !(command instanceof VolumeCommand.HandOver))) {
       return pass.apply(command, List.of());
     }
     ChangeAuthorizer changes = new ChangeAuthorizer(grant(), uid, lookout);
@@ -227,7 +229,9 @@ record Screening(Lookout lookout) {
               p -> pass.apply(new VolumeCommand.Durable(p.change()), p.sightings()));
       case VolumeCommand.OpenFile c ->
           Steps.then(seen(c.inode(), c, found -> true), open -> pass.apply(open, List.of()));
-      case VolumeCommand.HandOver _, VolumeCommand.BeginTruncate _ -> Steps.denied("");
+      case VolumeCommand.HandOver c ->
+          Steps.then(batches().screen(c), passed -> pass.apply(passed, List.of()));
+      case VolumeCommand.BeginTruncate c -> Steps.denied("");
     };
   }
 
@@ -298,4 +302,3 @@ record Screening(Lookout lookout) {
             : numbers.get().out(value));
   }
 }
-

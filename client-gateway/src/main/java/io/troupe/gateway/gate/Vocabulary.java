@@ -38,11 +38,12 @@ final class Vocabulary {
       case VolumeCommand.Durable c -> of(c.change());
       case VolumeCommand.Held c -> of(c.read());
       case VolumeCommand.Relaxed c -> of(c.read());
-      case VolumeCommand.Follow _, VolumeCommand.FollowAll _, VolumeCommand.GetProtection _ ->
+      case VolumeCommand.Follow _,
+          VolumeCommand.FollowAll _,
+          VolumeCommand.GetProtection _,
+          VolumeCommand.GetReservation _ ->
           Speaker.NODE;
       case VolumeCommand.Retire _,
-          VolumeCommand.Reserve _,
-          VolumeCommand.HandOver _,
           VolumeCommand.Enclose _,
           VolumeCommand.SetQuota _,
           VolumeCommand.ListQuotas _,
@@ -61,6 +62,10 @@ final class Vocabulary {
           VolumeCommand.RenewTerm _,
           VolumeCommand.EndTerm _,
           VolumeCommand.Claim _,
+          VolumeCommand.Reserve _,
+          VolumeCommand.HandOver _,
+          VolumeCommand.Allow _,
+          VolumeCommand.ReturnAllowances _,
           VolumeCommand.Watch _,
           VolumeCommand.OpenFile _,
           VolumeCommand.CloseFiles _,
@@ -111,6 +116,19 @@ final class Vocabulary {
           DirectoryCommand.MakeSets _ ->
           Speaker.UNLIMITED_GUEST;
       default -> Speaker.NODE;
+    };
+  }
+
+  /** Whether a request belongs to deferred changes. */
+  static boolean defers(RelayCommand command) {
+    return switch (innermost(command)) {
+      case VolumeCommand.Claim _,
+          VolumeCommand.Reserve _,
+          VolumeCommand.HandOver _,
+          VolumeCommand.Allow _,
+          VolumeCommand.ReturnAllowances _ ->
+          true;
+      default -> false;
     };
   }
 

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * The capabilities of a guest, for the files that it has used lately. Each is asked for anew before
@@ -69,9 +70,7 @@ public final class HeldCapabilities {
   }
 
   private synchronized Held keep(Held fresh) {
-    IntStream.of(Rights.READ, Rights.WRITE)
-        .filter(fresh.says()::allows)
-        .forEach(right -> held.putLast(new Subject(fresh.says().file(), right), fresh));
+    subjects(fresh).forEach(subject -> held.putLast(subject, fresh));
     while (held.size() > MOST) {
       held.pollFirstEntry();
     }
@@ -84,8 +83,16 @@ public final class HeldCapabilities {
 
   /** An OSD has refused it. */
   synchronized void forget(Held refused) {
-    IntStream.of(Rights.READ, Rights.WRITE)
-        .forEach(right -> held.remove(new Subject(refused.says().file(), right), refused));
+    subjects(refused).forEach(subject -> held.remove(subject, refused));
+  }
+
+  private static Stream<Subject> subjects(Held capability) {
+    return capability.says().covered().stream()
+        .flatMap(
+            file ->
+                IntStream.of(Rights.READ, Rights.WRITE)
+                    .filter(capability.says()::allows)
+                    .mapToObj(right -> new Subject(file, right)));
   }
 
   /** One for that view or a later one. EAGAIN where the MRC does not answer. */

@@ -165,7 +165,12 @@ public final class Mrc {
   public <T> CompletionStage<Result<T>> behindDeferred(
       PartitionId partition, Supplier<CompletionStage<Result<T>>> ask) {
     Optional<Holder> by = holder.get();
-    List<Integer> first = by.isPresent() ? dependence.partitions(by.get(), partition) : List.of();
+    // A removal that is deferred in another partition may free the quota that this request needs.
+    Dependence on =
+        dependence instanceof Dependence.OnPartition && hasQuotas(partition)
+            ? new Dependence.OnVolume()
+            : dependence;
+    List<Integer> first = by.isPresent() ? on.partitions(by.get(), partition) : List.of();
     return first.isEmpty()
         ? ask.get()
         : by.orElseThrow()
@@ -175,6 +180,10 @@ public final class Mrc {
                     over instanceof Result.Failed<Done> f
                         ? CompletableFuture.completedFuture(f.as())
                         : ask.get());
+  }
+
+  private boolean hasQuotas(PartitionId partition) {
+    return cluster.has(partition.volume(), VolumeFeature.QUOTAS);
   }
 
   /** Which begin of a Volume serves. Asks once, as who wants to know it will again. */
@@ -349,7 +358,7 @@ public final class Mrc {
       FileId file, Memo memo, BiFunction<Attempt, ActorRef<Result<T>>, FileCommand> command) {
     Optional<HeldChange> held = holder.get().map(h -> new HeldChange(h, file.partition()));
     CompletionStage<Result<T>> answer =
-        about(file.inode())
+        (hasQuotas(file.partition()) ? across() : about(file.inode()))
             .inTurn(
                 file.partition(),
                 memo,

@@ -5,7 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.actors.access.Grant;
 import io.troupe.actors.access.IdMap;
 import io.troupe.actors.access.Protection;
+import io.troupe.actors.access.Restriction;
 import io.troupe.actors.access.Rights;
+import io.troupe.actors.access.Steps;
+import io.troupe.actors.delegation.Deferred;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Acl;
@@ -21,6 +24,8 @@ import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.quota.Amount;
+import io.troupe.actors.quota.QuotaScope;
 import io.troupe.actors.security.Bearer;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.AttributeChange;
@@ -40,6 +45,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.UUID;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -51,7 +57,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import scala.runtime.BoxedUnit;
-import io.troupe.actors.access.Steps;
 
 /** A guest that has the cluster's users 2001 and 2002 as 1001 and 1002, with groups likewise. */
 final class ScreeningTest {
@@ -208,6 +213,63 @@ final class ScreeningTest {
         .containsExactly(3L, 5L);
   }
 
+  private Result<VolumeCommand> screened(VolumeCommand command) {
+    return screening.screen(command).toCompletableFuture().join();
+  }
+
+  @Test
+  void deferredChangesReachNoInodeBehindAClosedDirectory() {
+    put(2, ROOT, FileType.DIRECTORY.bits() | 0700, STRANGER, STRANGER, 0);
+    put(3, 2, FileType.DIRECTORY.bits() | 0777, STRANGER, STRANGER, 0);
+    put(4, ROOT, FileType.DIRECTORY.bits() | 0777, STRANGER, STRANGER, 0);
+    List<Deferred> changes =
+        LongStream.of(3, 4)
+            .<Deferred>mapToObj(parent -> new Deferred.Unlink(FileTime.EPOCH, parent, NAME, 9))
+            .toList();
+    VolumeCommand.HandOver batch =
+        new VolumeCommand.HandOver(
+            7,
+            1,
+            changes,
+            List.of(3L, 9L),
+            nobody(),
+            nobody(),
+            Optional.of(new Restriction("rw", List.of(3L))));
+
+    VolumeCommand claim =
+        screened(new VolumeCommand.Claim(7, List.of(3L, 4L, 9L), nobody())).orThrow();
+    VolumeCommand once =
+        screened(
+                new VolumeCommand.Once(
+                    new Attempt(new OperationId(new UUID(1, 1), 0, 1), false), batch))
+            .orThrow();
+
+    assertThat(((VolumeCommand.Claim) claim).inodes()).containsExactly(4L);
+    VolumeCommand.HandOver passed = (VolumeCommand.HandOver) ((VolumeCommand.Once) once).command();
+    assertThat(passed.restriction())
+        .contains(new Restriction(screening.lookout().grant().words(), List.of(4L)));
+    assertThat(passed.opens()).containsExactly(9L);
+    assertThat(outcome(screened(batch))).as("outside of an attempt").isEqualTo("EINVAL");
+  }
+
+  @Test
+  void allowancesAreOnlyForAccountsThatTheKeyCanFill() {
+    put(2, ROOT, FileType.DIRECTORY.bits() | 0755, OWN, OWN, 0);
+    BiFunction<Long, QuotaScope, String> allow =
+        (inode, scope) ->
+            outcome(
+                screened(new VolumeCommand.Allow(7, 1, inode, scope, Amount.ONE_FILE, nobody())));
+
+    assertThat(allow.apply(2L, new QuotaScope(OWN, OWN, List.of()))).isEqualTo("ok");
+    assertThat(
+            List.of(
+                allow.apply(ROOT, new QuotaScope(OWN, OWN, List.of())),
+                allow.apply(2L, new QuotaScope(STRANGER, OWN, List.of())),
+                allow.apply(2L, new QuotaScope(OWN, STRANGER, List.of())),
+                allow.apply(2L, new QuotaScope(OWN, OWN, List.of(5L)))))
+        .containsOnly("EACCES");
+  }
+
   @Test
   void aUmaskHasNeitherTypeNorPrivileges() {
     assertThat(new Caller(1, 1, 022022).masked()).isEqualTo(022);
@@ -292,4 +354,3 @@ final class ScreeningTest {
         .isEqualTo(new Caller(IdMap.NOBODY, IdMap.NOBODY));
   }
 }
-

@@ -109,6 +109,10 @@ public final class Grants {
     return holder != null && holder.session.isEmpty();
   }
 
+  public boolean hasTerm(long id) {
+    return holders.containsKey(id);
+  }
+
   /** Whether the records name it; it is not to be told of a term before. */
   public boolean isNoted(long id) {
     Holder holder = holders.get(id);
@@ -260,6 +264,11 @@ public final class Grants {
             || !rules.contains(Rule.CLAIM_WHAT_IS_FREE))
         && (holders.values().stream().noneMatch(h -> h != holder && h.names.containsKey(names))
             || !rules.contains(Rule.CLAIM_FREE_NAMES));
+  }
+
+  /** Whether some holder has an exclusive delegation of the inode, and may defer its changes. */
+  public boolean isHeldAlone(long inode) {
+    return holdings.writer(inode).isPresent();
   }
 
   /** Whether nobody else has changed an inode since a holder has got it alone. */

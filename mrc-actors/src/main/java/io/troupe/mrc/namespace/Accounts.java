@@ -57,6 +57,11 @@ public final class Accounts {
     upTo = OptionalLong.of(inode);
   }
 
+  /** Whether the volume has ever had a quota. */
+  boolean areKept() {
+    return upTo().isPresent();
+  }
+
   boolean counts(long inode) {
     return upTo().isPresent() && Long.compareUnsigned(inode, upTo.getAsLong()) <= 0;
   }
@@ -88,7 +93,7 @@ public final class Accounts {
     Map<Account, Amount> sums = new LinkedHashMap<>();
     found.forEach(
         a -> Account.of(a).forEach(account -> sums.merge(account, amountOf(a), Amount::plus)));
-    sums.forEach((account, sum) -> change(account, b -> b.using(sum, 0)));
+    sums.forEach((account, sum) -> change(account, b -> b.using(sum, Amount.NONE)));
     countedUpTo(found.size() < most ? QuotaRecords.ALL_COUNTED : found.getLast().inode());
     return found.size() < most;
   }
@@ -130,7 +135,14 @@ public final class Accounts {
     }
   }
 
-  /** Those to which a chown has given more than they had room for here, since this was asked. */
+  /** Notes the accounts that lack room for an amount which is about to be taken regardless. */
+  void overdraw(List<Account> accounts, Amount wanted) {
+    accounts.stream()
+        .filter(account -> !records.balance(account).lack(partition.number() == 0, wanted).isNone())
+        .forEach(overdrawn::add);
+  }
+
+  /** The accounts that took more than they had room for here, since the previous call. */
   public List<Account> takeOverdrawn() {
     List<Account> found = List.copyOf(overdrawn);
     overdrawn.clear();
@@ -174,7 +186,8 @@ public final class Accounts {
   }
 
   private void use(Attributes a, Amount more, long moreVouched) {
-    Account.of(a).forEach(account -> change(account, b -> b.using(more, moreVouched)));
+    Account.of(a)
+        .forEach(account -> change(account, b -> b.using(more, Amount.ofBytes(moreVouched))));
   }
 
   void change(Account account, UnaryOperator<Balance> change) {
@@ -235,6 +248,11 @@ public final class Accounts {
   /** How a lack is told from now on, EDQUOT being final. */
   public void refuseWith(Function<Account, Errno> errno) {
     refusals = errno;
+  }
+
+  /** Whether the last refusal is not final, because other partitions may still lend room. */
+  boolean mayFindRoom() {
+    return lack.filter(l -> refusals.apply(l.account()) == Errno.EAGAIN).isPresent();
   }
 
   /** What was refused last, which is forgotten then. */

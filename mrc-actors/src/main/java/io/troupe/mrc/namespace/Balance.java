@@ -6,16 +6,17 @@ import io.troupe.actors.quota.Amount;
  * One account in one partition. The first partition has the limit to spend, and lends to the
  * others; what has gone to and fro only grows, so that a message may be lost or come twice.
  *
- * @param vouchedBytes by which vouchers reach beyond the ends of their files
+ * @param vouched what vouchers cover beyond the ends of their files, and what allowances have left
  * @param received from other partitions, ever
  * @param given to them
  */
-public record Balance(Amount limit, Amount used, long vouchedBytes, Amount received, Amount given) {
-  static final Balance NONE = new Balance(Amount.NONE, Amount.NONE, 0, Amount.NONE, Amount.NONE);
+public record Balance(Amount limit, Amount used, Amount vouched, Amount received, Amount given) {
+  static final Balance NONE =
+      new Balance(Amount.NONE, Amount.NONE, Amount.NONE, Amount.NONE, Amount.NONE);
 
   /** Of what is limited. */
   public Amount taken() {
-    return used.plus(Amount.ofBytes(vouchedBytes)).within(limit);
+    return used.plus(vouched).within(limit);
   }
 
   /** What is left of that; negative where more is taken than there is. */
@@ -29,15 +30,14 @@ public record Balance(Amount limit, Amount used, long vouchedBytes, Amount recei
   }
 
   Balance limitedTo(Amount other) {
-    return new Balance(other, used, vouchedBytes, received, given);
+    return new Balance(other, used, vouched, received, given);
   }
 
-  Balance using(Amount more, long moreVouched) {
-    return new Balance(limit, used.plus(more), vouchedBytes + moreVouched, received, given);
+  Balance using(Amount more, Amount moreVouched) {
+    return new Balance(limit, used.plus(more), vouched.plus(moreVouched), received, given);
   }
 
   Balance trading(Amount moreReceived, Amount moreGiven) {
-    return new Balance(
-        limit, used, vouchedBytes, received.plus(moreReceived), given.plus(moreGiven));
+    return new Balance(limit, used, vouched, received.plus(moreReceived), given.plus(moreGiven));
   }
 }

@@ -11,8 +11,8 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.XLocSet;
-import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
+import io.troupe.actors.quota.QuotaScope;
 import io.troupe.actors.volume.AttributeRules;
 import io.troupe.actors.volume.CreatedFile;
 import io.troupe.mrc.placement.DirectoryPlacement;
@@ -22,9 +22,28 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** New names: of new inodes, and further ones of those that are there. */
+/**
+ * New names: of new inodes, and further ones of those that are there.
+ *
+ * @param reserved the number of the new inode, if a mount has chosen it
+ */
 record Creation(
-    TreeChange tree, FileTime now, FilePlacement placement, DirectoryPlacement directories) {
+    TreeChange tree,
+    FileTime now,
+    FilePlacement placement,
+    DirectoryPlacement directories,
+    OptionalLong reserved,
+    Charge charge) {
+  Creation(TreeChange tree, FileTime now, FilePlacement placement, DirectoryPlacement directories) {
+    this(
+        tree,
+        now,
+        placement,
+        directories,
+        OptionalLong.empty(),
+        (scope, wanted) -> tree.accounts().refusal(scope.accounts(), wanted));
+  }
+
   Creation with(DirectoryPlacement others) {
     return new Creation(tree, now, placement, others);
   }
@@ -105,20 +124,7 @@ record Creation(
 
   private Result<InodeRecord> make(
       long parent, Name name, int mode, int rdev, Caller caller, Optional<byte[]> target) {
-    return make(parent, name, mode, rdev, caller, target, OptionalLong.empty());
-  }
 
-  /**
-   * @param reserved its number, where it has one
-   */
-  Result<InodeRecord> make(
-      long parent,
-      Name name,
-      int mode,
-      int rdev,
-      Caller caller,
-      Optional<byte[]> target,
-      OptionalLong reserved) {
     FileType type = FileType.ofMode(mode);
     boolean isNamed = type != FileType.REGULAR || !name.equals(Name.NONE);
     Result<InodeRecord> free = isNamed ? freeName(parent, name) : takingDirectory(parent);
@@ -135,13 +141,9 @@ record Creation(
       return Result.failed(Errno.EXDEV, name + " in directory " + parent);
     }
     int gid = AttributeRules.groupOfNew(directory.attributes(), caller);
-    // What a holder has answered before there was a quota is taken.
     Optional<Result.Failed<Done>> lack =
-        reserved.isPresent()
-            ? Optional.empty()
-            : tree.accounts()
-                .refusal(
-                    Account.of(caller.uid(), gid, directory.attributes().trees()), Amount.ONE_FILE);
+        charge.refusal(
+            new QuotaScope(caller.uid(), gid, directory.attributes().trees()), Amount.ONE_FILE);
     if (lack.isPresent()) {
       return lack.get().as();
     }

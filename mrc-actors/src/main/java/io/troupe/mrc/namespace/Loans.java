@@ -94,6 +94,6 @@ public final class Loans {
     borrowed(account, lent);
     accounts.change(account, b -> b.trading(Amount.NONE, b.room(false).atLeast(Amount.NONE)));
     Balance b = accounts.records().balance(account);
-    return new Returned(b.given(), b.taken(), b.vouchedBytes());
+    return new Returned(b.given(), b.taken(), b.vouched().bytes(), b.vouched().files());
   }
 }

@@ -5,6 +5,7 @@ import io.troupe.actors.across.Climbed;
 import io.troupe.actors.across.Share;
 import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.audit.AuditPage;
+import io.troupe.actors.delegation.Reserved;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -244,19 +245,24 @@ public final class Namespace {
 
   /** See {@link io.troupe.actors.volume.VolumeCommand.GetProtection}. */
   public Result<Protection> protection(long inode, Name name) {
-    return atOnce(
-        now ->
-            existing(now, inode)
-                .map(
-                    r ->
-                        new Protection(
-                            r.attributes(),
-                            now.xattr(inode, Acl.ACCESS).orElseGet(() -> new byte[0]),
-                            r.onlyDirectory(),
-                            name.isValidEntry()
-                                ? now.dentry(inode, name).map(Dentry::inode).orElse(0L)
-                                : 0,
-                            r.xlocs())));
+    return atOnce(now -> existing(now, inode).map(r -> protection(now, r, name)));
+  }
+
+  static Protection protection(Tree tree, InodeRecord r, Name name) {
+    long inode = r.attributes().inode();
+    return new Protection(
+        r.attributes(),
+        tree.xattr(inode, Acl.ACCESS).orElseGet(() -> new byte[0]),
+        r.onlyDirectory(),
+        name.isValidEntry() ? tree.dentry(inode, name).map(Dentry::inode).orElse(0L) : 0,
+        r.xlocs());
+  }
+
+  /** See {@link io.troupe.actors.volume.VolumeCommand.GetReservation}. */
+  public Result<Reserved> reservation(long inode, String grant) {
+    return Reservations.find(partition, records, inode, grant)
+        .map(run -> Result.ok(new Reserved(inode, run.from(inode), new FileTime(run.second(), 0))))
+        .orElseGet(() -> Result.failed(Errno.ENOENT, "no inode " + inode));
   }
 
   public QuotaRecords quotas() {

@@ -138,15 +138,30 @@ public final class NamespaceChange {
     return creation.reserve(count);
   }
 
+  /** Reserves numbers for a restricted key, and remembers them. */
+  public Result<Reserved> reserve(int count, String grant, long previous) {
+    Result<Reserved> result = creation.reserve(count);
+    if (result instanceof Result.Ok<Reserved>(Reserved given)) {
+      new Reservations(tree.partition, overlay, grant).add(given, previous);
+    }
+    return result;
+  }
+
   /**
    * See {@link VolumeCommand.HandOver}.
    *
    * @param isAlone whether its holder has held an inode alone all the time
+   * @param auditedClient the client's name, if the volume has an audit log
    * @param each is told of those that are carried out now
    */
   public Result<Taken> take(
-      VolumeCommand.HandOver changes, LongPredicate isAlone, Consumer<Deferred> each) {
-    return new Taking(tree, removal, feed, now, isAlone).take(changes, each);
+      VolumeCommand.HandOver changes,
+      LongPredicate isAlone,
+      Optional<String> auditedClient,
+      Consumer<Deferred> each) {
+    ChangePipeline pipeline =
+        new ChangePipeline(tree, overlay, removal, now, changes, auditedClient);
+    return new Taking(tree, pipeline, removal, feed, now, isAlone).take(changes, each);
   }
 
   /** Remembers that somebody may have delegations; ENOENT where the volume is not to stay. */
@@ -201,6 +216,10 @@ public final class NamespaceChange {
 
   public Vouchers vouchers() {
     return new Vouchers(tree, now);
+  }
+
+  public Allowances allowances() {
+    return new Allowances(tree.accounts(), overlay, now);
   }
 
   public Loans loans() {

@@ -4,8 +4,10 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.Quota;
+import io.troupe.actors.quota.QuotaScope;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -13,14 +15,17 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Reads {@link Table#QUOTA}, which is empty until a volume gets its first quota. Keys behind the
- * partition, and values behind a format (u8); an amount is bytes and files (i64 each):
+ * Reads {@link Table#QUOTA}, which has only reservations until a volume gets its first quota. Keys
+ * behind the partition, and values behind a format (u8); an amount is bytes and files (i64 each):
  *
  * <pre>
  *   0                                        | the inode up to which all are counted (i64) |
  *   1 | kind (u8) | id (i64)                 | limit | used | vouched bytes (i64) | received | given |
+ *                                            | if not 0: vouched files (i64) |
  *   2 | inode (i64)                          | each voucher: writer, number, second, reach (i64 each) |
  *   3 | kind (u8) | id (i64) | partition u16 | lent | returned |
+ *   4 | holder (i64) | number (i64)          | second (i64) | left | uid, gid, each tree (i64 each) |
+ *   5                                        | see {@link Reservations} |
  * </pre>
  */
 public final class QuotaRecords {
@@ -32,6 +37,8 @@ public final class QuotaRecords {
   private static final byte BALANCE = 1;
   private static final byte VOUCHERS = 2;
   private static final byte LOAN = 3;
+  private static final byte ALLOWANCE = 4;
+  static final byte RESERVATION = 5;
   private static final int ACCOUNT_BYTES = 10;
   private static final int PAGE = 2_000;
   private static final Account.Kind[] KINDS = Account.Kind.values();
@@ -41,6 +48,13 @@ public final class QuotaRecords {
 
   /** A writer may make a file so long. */
   record Vouched(long writer, long number, long second, long reachBytes) {}
+
+  /** Quota set aside for the deferred changes of a holder, granted at that second. */
+  record Allowance(long holder, long number, long second, QuotaScope scope, Amount left) {
+    Allowance less(Amount used) {
+      return new Allowance(holder, number, second, scope, left.minus(used));
+    }
+  }
 
   private final PartitionId partition;
   private final Keys keys;
@@ -71,7 +85,17 @@ public final class QuotaRecords {
   }
 
   private static Balance balance(ByteBuffer in) {
-    return new Balance(amount(in), amount(in), in.getLong(), amount(in), amount(in));
+    Amount limit = amount(in);
+    Amount used = amount(in);
+    long vouchedBytes = in.getLong();
+    Amount received = amount(in);
+    Amount given = amount(in);
+    return new Balance(
+        limit,
+        used,
+        new Amount(vouchedBytes, in.hasRemaining() ? in.getLong() : 0),
+        received,
+        given);
   }
 
   public Loan loan(Account account, int to) {
@@ -101,6 +125,31 @@ public final class QuotaRecords {
         prefix(LOAN),
         (key, value) -> all.add(ByteBuffer.wrap(key).getLong(key.length - Long.BYTES)));
     return all;
+  }
+
+  /** Those of a holder, oldest first. */
+  List<Allowance> allowances(long holder) {
+    return allowances(allowanceKey(holder, 0), allowanceKey(holder, -1));
+  }
+
+  List<Allowance> allowances() {
+    return allowances(prefix(ALLOWANCE), prefix(RESERVATION));
+  }
+
+  private List<Allowance> allowances(byte[] from, byte[] to) {
+    List<Allowance> all = new ArrayList<>();
+    records.scan(Table.QUOTA, from, to, (key, value) -> all.add(allowance(key, open(value))));
+    return all;
+  }
+
+  private static Allowance allowance(byte[] key, ByteBuffer in) {
+    ByteBuffer id = ByteBuffer.wrap(key).position(key.length - 2 * Long.BYTES);
+    long second = in.getLong();
+    Amount left = amount(in);
+    int uid = (int) in.getLong();
+    int gid = (int) in.getLong();
+    List<Long> trees = Stream.generate(in::getLong).limit(in.remaining() / Long.BYTES).toList();
+    return new Allowance(id.getLong(), id.getLong(), second, new QuotaScope(uid, gid, trees), left);
   }
 
   public Quota quota(Account account) {
@@ -187,17 +236,41 @@ public final class QuotaRecords {
     return keys.within(partition, 1 + Long.BYTES).put(VOUCHERS).putLong(inode).array();
   }
 
-  static byte[] encode(Balance b) {
+  byte[] allowanceKey(long holder, long number) {
+    return keys.within(partition, 1 + 2 * Long.BYTES)
+        .put(ALLOWANCE)
+        .putLong(holder)
+        .putLong(number)
+        .array();
+  }
+
+  static byte[] encode(Allowance a) {
     return encode(
-        b.limit().bytes(),
-        b.limit().files(),
-        b.used().bytes(),
-        b.used().files(),
-        b.vouchedBytes(),
-        b.received().bytes(),
-        b.received().files(),
-        b.given().bytes(),
-        b.given().files());
+        LongStream.concat(
+                LongStream.of(
+                    a.second(),
+                    a.left().bytes(),
+                    a.left().files(),
+                    a.scope().uid(),
+                    a.scope().gid()),
+                a.scope().trees().stream().mapToLong(tree -> tree))
+            .toArray());
+  }
+
+  static byte[] encode(Balance b) {
+    byte[] all =
+        encode(
+            b.limit().bytes(),
+            b.limit().files(),
+            b.used().bytes(),
+            b.used().files(),
+            b.vouched().bytes(),
+            b.received().bytes(),
+            b.received().files(),
+            b.given().bytes(),
+            b.given().files(),
+            b.vouched().files());
+    return b.vouched().files() == 0 ? Arrays.copyOf(all, all.length - Long.BYTES) : all;
   }
 
   static byte[] encode(Loan l) {

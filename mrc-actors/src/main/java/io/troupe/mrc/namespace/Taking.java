@@ -6,18 +6,15 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.volume.OperationId;
-import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.mrc.placement.DirectoryPlacement;
+import io.troupe.mrc.namespace.ChangePipeline.Step;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -39,12 +36,17 @@ final class Taking {
   /** The clock of a mount may differ by so much; what others do after giving it up comes later. */
   private static final Duration SLACK = Duration.ofMillis(100);
 
+  /** How far a restricted key may date a change ahead; MRCs may have different clocks. */
+  private static final Duration CLOCK_ERROR = Duration.ofHours(1);
+
   private final TreeChange tree;
+  private final ChangePipeline pipeline;
   private final Removal removal;
   private final Feed feed;
   private final FileTime now;
   private final LongPredicate isAlone;
   private final List<String> conflicts = new ArrayList<>();
+  private boolean isRestricted;
   private long number;
   private long lastConflict;
 
@@ -54,8 +56,15 @@ final class Taking {
   /**
    * @param isAlone whether the holder has held an inode alone all the time
    */
-  Taking(TreeChange tree, Removal removal, Feed feed, FileTime now, LongPredicate isAlone) {
+  Taking(
+      TreeChange tree,
+      ChangePipeline pipeline,
+      Removal removal,
+      Feed feed,
+      FileTime now,
+      LongPredicate isAlone) {
     this.tree = tree;
+    this.pipeline = pipeline;
     this.removal = removal;
     this.feed = feed;
     this.now = now;
@@ -63,7 +72,7 @@ final class Taking {
   }
 
   /**
-   * Stops before a change that has to wait for a transaction.
+   * Stops before a change that has to wait for a transaction, or for quota.
    *
    * @param each is told of those that are carried out now
    */
@@ -83,6 +92,11 @@ final class Taking {
     if (lastConflict >= c.first()) {
       conflicts.add("an earlier attempt has met changes of others");
     }
+    isRestricted = c.restriction().isPresent();
+    if (isRestricted && c.first() <= before) {
+      // The gate has to check the inodes that the repeated part names: they exist by now.
+      return Result.ok(new Taken(before, conflicts, true));
+    }
     long upTo = before;
     for (number = Math.max(c.first(), before + 1);
         number - c.first() < c.changes().size();
@@ -92,6 +106,7 @@ final class Taking {
       }
       upTo = number;
     }
+    pipeline.flush();
     if (upTo > before) {
       note(progress, upTo, 0);
     }
@@ -111,46 +126,92 @@ final class Taking {
             Result.ok(new Outcome.Value(value, false))));
   }
 
+  /** False if the batch has to stop before this change. */
   private boolean take(Deferred change, Consumer<Deferred> each) {
+    boolean isTaken =
+        switch (change) {
+          case Deferred.Mutation c -> mutate(c, each);
+          case Deferred.Vouch c -> {
+            // A refused voucher is no conflict: the size that is reported later counts anyway.
+            each.accept(c);
+            yield !mustWait(pipeline.vouch(c));
+          }
+          case Deferred.ReturnVoucher c -> !mustWait(pipeline.returnVoucher(c));
+        };
+    tree.effects().announce(tree, change.at(), feed);
+    return isTaken;
+  }
+
+  /** For a transaction, or for quota from another partition. */
+  private boolean mustWait(Result<?> result) {
+    return result instanceof Result.Failed<?> f
+        && (f.errno() == Errno.EBUSY
+            || (f.errno() == Errno.EAGAIN && tree.accounts().mayFindRoom()));
+  }
+
+  private boolean mutate(Deferred.Mutation change, Consumer<Deferred> each) {
+    if (isRestricted && !isPlausible(change.at())) {
+      drop(change, pipeline.refuse(change, Errno.EINVAL, "its time is not plausible"));
+      return true;
+    }
+    if (change instanceof Deferred.Make c && !pipeline.mayUseNumber(c)) {
+      drop(c, pipeline.refuse(c, Errno.EEXIST, "inode " + c.inode() + " is not reserved"));
+      return true;
+    }
     List<Long> newer = directoriesOf(change).filter(d -> isNewer(d, change)).boxed().toList();
-    Result<?> result = carryOut(change);
-    if (result instanceof Result.Failed<?> f) {
-      if (f.errno() == Errno.EBUSY) {
-        return false;
-      }
-      conflict(describe(change) + " is dropped: " + f.errno() + " " + f.detail());
-      dropContent(change);
-      if (change instanceof Deferred.Make || change instanceof Deferred.Link) {
-        lastDropMillis = now.toInstant().toEpochMilli();
+    Step step = resolve(change);
+    if (mustWait(step.result())) {
+      return false;
+    }
+    if (change instanceof Deferred.Make c) {
+      pipeline.useNumber(c);
+    }
+    if (step.result() instanceof Result.Failed<?>) {
+      drop(change, step);
+      if (change instanceof Deferred.Make c) {
+        c.xlocs().ifPresent(xlocs -> removal.discardContent(c.inode(), xlocs));
       }
     } else {
       newer.forEach(
           d -> tree.put(tree.inode(d).orElseThrow().touched(0, now))); // no time goes back
+      pipeline.audit(change, step);
       each.accept(change);
     }
-    tree.effects().announce(tree, change.at(), feed);
     return true;
   }
 
-  private static LongStream directoriesOf(Deferred change) {
+  private boolean isPlausible(FileTime at) {
+    return at.seconds() >= 0
+        && at.seconds() <= now.seconds() + CLOCK_ERROR.toSeconds()
+        && at.nanos() >= 0
+        && at.nanos() <= 999_999_999;
+  }
+
+  private void drop(Deferred.Mutation change, Step step) {
+    Result.Failed<?> why = (Result.Failed<?>) step.result();
+    conflict(describe(change) + " is dropped: " + why.errno() + " " + why.detail());
+    pipeline.audit(change, step);
+    if (change instanceof Deferred.Make || change instanceof Deferred.Link) {
+      lastDropMillis = now.toInstant().toEpochMilli();
+    }
+  }
+
+  private static LongStream directoriesOf(Deferred.Mutation change) {
     return switch (change) {
       case Deferred.Make c -> LongStream.of(c.parent());
       case Deferred.Link c -> LongStream.of(c.parent());
       case Deferred.Unlink c -> LongStream.of(c.parent());
+      case Deferred.RemoveDirectory c -> LongStream.of(c.parent());
       case Deferred.Rename c -> LongStream.of(c.parent(), c.newParent());
-      case Deferred.SetAttributes c -> LongStream.empty();
-      case Deferred.ReportSize c -> LongStream.empty();
+      case Deferred.SetAttributes _, Deferred.ReportSize _ -> LongStream.empty();
     };
   }
 
   /** Whether others have changed an inode since. */
   private boolean isNewer(long inode, Deferred change) {
+    FileTime latest = FileTime.of(change.at().toInstant().plus(SLACK));
     return !isAlone.test(inode)
-        && tree.inode(inode)
-            .filter(
-                r ->
-                    r.attributes().ctime().toInstant().isAfter(change.at().toInstant().plus(SLACK)))
-            .isPresent();
+        && tree.inode(inode).filter(r -> r.attributes().ctime().compareTo(latest) > 0).isPresent();
   }
 
   private boolean mayGo(long inode, Deferred change) {
@@ -164,84 +225,44 @@ final class Taking {
     }
   }
 
-  private void dropContent(Deferred change) {
-    if (change instanceof Deferred.Make m && isNew(m.inode())) {
-      m.xlocs().ifPresent(xlocs -> removal.discardContent(m.inode(), xlocs));
-    }
-  }
-
-  private boolean isNew(long inode) {
-    return tree.isHere(inode)
-        && inode < tree.inodeOf(tree.head().orElseThrow().nextSerial())
-        && tree.inode(inode).isEmpty();
-  }
-
-  private Result<?> carryOut(Deferred change) {
+  /** Adapts a change to what other clients have done since, and runs it. */
+  private Step resolve(Deferred.Mutation change) {
     return switch (change) {
-      case Deferred.Make c ->
-          isNew(c.inode())
-              ? named(c.parent(), c.name(), c.inode(), name -> make(c, name))
-              : Result.failed(Errno.EEXIST, "inode " + c.inode() + " is not to be had");
-      case Deferred.Link c ->
-          named(
-              c.parent(),
-              c.name(),
-              c.inode(),
-              name -> creation(c.at(), Optional.empty()).link(c.inode(), c.parent(), name));
-      case Deferred.Unlink c ->
-          nameOf(c.parent(), c.name(), c.inode())
-              .filter(name -> mayGo(c.inode(), c))
-              .map(name -> removal.at(c.at()).unlink(c.parent(), name))
-              .orElseGet(Taking::changedByOthers);
+      case Deferred.Make c -> named(c.parent(), c.name(), c.inode(), c::named);
+      case Deferred.Link c -> named(c.parent(), c.name(), c.inode(), c::named);
+      case Deferred.Unlink c -> remove(c, c.parent(), c.name(), c.inode(), c::named);
+      case Deferred.RemoveDirectory c -> remove(c, c.parent(), c.name(), c.inode(), c::named);
       case Deferred.Rename c -> rename(c);
-      case Deferred.SetAttributes c ->
-          isNewer(c.inode(), c)
-              ? changedByOthers()
-              : new AttributeUpdates(tree, c.at()).setAttributes(c.inode(), c.change());
-      case Deferred.ReportSize c ->
-          new Sizes(tree, c.at())
-              .reportSize(
-                  c.inode(),
-                  c.truncateEpoch(),
-                  c.sizeBytes(),
-                  Optional.of(c.mtime()),
-                  c.clearPrivileges());
+      case Deferred.SetAttributes c -> isNewer(c.inode(), c) ? changedByOthers(c) : pipeline.run(c);
+      case Deferred.ReportSize c -> pipeline.run(c);
     };
   }
 
-  private Creation creation(FileTime at, Optional<XLocSet> xlocs) {
-    Result<XLocSet> place =
-        xlocs.<Result<XLocSet>>map(Result::ok).orElse(Result.failed(Errno.EINVAL));
-    return new Creation(tree, at, (inode, replicas) -> place, DirectoryPlacement.WITH_PARENT);
+  private Step remove(
+      Deferred.Mutation c,
+      long directory,
+      Name name,
+      long inode,
+      Function<Name, Deferred.Mutation> named) {
+    return nameOf(directory, name, inode)
+        .filter(found -> mayGo(inode, c))
+        .map(named)
+        .map(pipeline::run)
+        .orElseGet(() -> changedByOthers(c));
   }
 
-  private Result<?> make(Deferred.Make c, Name name) {
-    return creation(c.at(), c.xlocs())
-        .make(
-            c.parent(),
-            name,
-            c.mode(),
-            c.rdev(),
-            c.caller(),
-            c.target(),
-            OptionalLong.of(c.inode()));
-  }
-
-  private Result<?> rename(Deferred.Rename c) {
+  private Step rename(Deferred.Rename c) {
     Optional<Name> name = nameOf(c.parent(), c.name(), c.inode());
     if (name.isEmpty()) {
-      return changedByOthers();
+      return changedByOthers(c);
     }
-    RenameMode mode =
-        leadsTo(c.newParent(), c.newName()) == c.replaced() && mayGo(c.replaced(), c)
-            ? RenameMode.REPLACE
-            : RenameMode.NO_REPLACE;
-    Renaming renaming = new Renaming(tree, c.at(), removal.at(c.at()));
+    boolean replaces =
+        leadsTo(c.newParent(), c.newName()) == c.replaced() && mayGo(c.replaced(), c);
     return named(
         c.newParent(),
         c.newName(),
         c.inode(),
-        newName -> renaming.rename(c.parent(), name.get(), c.newParent(), newName, mode));
+        newName -> c.named(name.get(), newName, replaces ? c.replaced() : 0));
   }
 
   /** The one that the inode was to get, or the one beside that. */
@@ -256,19 +277,20 @@ final class Taking {
     return name.isValidEntry() ? tree.dentry(directory, name).map(Dentry::inode).orElse(0L) : 0;
   }
 
-  private static <T> Result<T> changedByOthers() {
-    return Result.failed(Errno.ESTALE, "it is not as it was found");
+  private Step changedByOthers(Deferred.Mutation change) {
+    return pipeline.refuse(change, Errno.ESTALE, "it is not as it was found");
   }
 
   /** Gives an inode a name, or the one {@linkplain #beside beside} that. */
-  private Result<?> named(long directory, Name name, long inode, Function<Name, Result<?>> give) {
-    Result<?> given = give.apply(name);
-    if (!(given instanceof Result.Failed<?> f) || f.errno() != Errno.EEXIST) {
+  private Step named(
+      long directory, Name name, long inode, Function<Name, Deferred.Mutation> give) {
+    Step given = pipeline.run(give.apply(name));
+    if (!(given.result() instanceof Result.Failed<?> f) || f.errno() != Errno.EEXIST) {
       return given;
     }
     Name other = beside(name, inode);
-    Result<?> kept = give.apply(other);
-    if (kept instanceof Result.Ok<?>) {
+    Step kept = pipeline.run(give.apply(other));
+    if (kept.result() instanceof Result.Ok<?>) {
       conflict(name + " in directory " + directory + " was taken: it is called " + other);
     }
     return kept;
@@ -281,11 +303,13 @@ final class Taking {
         ByteBuffer.allocate(kept + ending.length).put(name.bytes(), 0, kept).put(ending).array());
   }
 
-  private static String describe(Deferred change) {
+  private static String describe(Deferred.Mutation change) {
     return switch (change) {
       case Deferred.Make c -> "the new " + c.name() + " in directory " + c.parent();
       case Deferred.Link c -> "the link " + c.name() + " in directory " + c.parent();
       case Deferred.Unlink c -> "the removal of " + c.name() + " in directory " + c.parent();
+      case Deferred.RemoveDirectory c ->
+          "the removal of " + c.name() + " in directory " + c.parent();
       case Deferred.Rename c -> "the move of " + c.name() + " in directory " + c.parent();
       case Deferred.SetAttributes c -> "a change of inode " + c.inode();
       case Deferred.ReportSize c -> "the size of inode " + c.inode();

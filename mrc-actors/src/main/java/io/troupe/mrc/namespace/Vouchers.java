@@ -1,10 +1,13 @@
 package io.troupe.mrc.namespace;
 
+import io.troupe.actors.delegation.Deferred;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.quota.Amount;
+import io.troupe.actors.quota.QuotaScope;
 import io.troupe.actors.quota.Voucher;
 import io.troupe.actors.volume.VolumeCommand;
 import java.time.Duration;
@@ -61,6 +64,28 @@ public final class Vouchers {
         ? Result.ok(new Voucher(file.truncateEpoch(), Math.max(reach, file.sizeBytes())))
         : Result.failed(
             Errno.EAGAIN, "a later message of its writer has come, or too many write to the file");
+  }
+
+  /** Records a voucher that a mount has drawn from its allowance. */
+  Result<Done> record(Deferred.Vouch c, Charge charge) {
+    Optional<Attributes> file =
+        tree.inode(c.writer().inode()).map(InodeRecord::attributes).filter(Attributes::isRegular);
+    if (file.isEmpty() || c.reachBytes() < 0 || c.reachBytes() > Attributes.MAX_SIZE_BYTES) {
+      return Result.failed(
+          Errno.EINVAL, "inode " + c.writer().inode() + " cannot have that voucher");
+    }
+    Amount more = Amount.ofBytes(Math.max(0, c.reachBytes() - accounts.reach(file.get())));
+    Optional<Result.Failed<Done>> lack = charge.refusal(QuotaScope.of(file.get()), more);
+    if (lack.isPresent()) {
+      return lack.get();
+    }
+    replace(file.get(), c.writer(), c.reachBytes());
+    return Namespace.done();
+  }
+
+  /** Whether a file has any. */
+  public boolean exist(long inode) {
+    return !accounts.records().vouchers(inode).isEmpty();
   }
 
   /** See {@link VolumeCommand.ReturnVoucher}. */

@@ -62,6 +62,9 @@ final class Batches {
 
     /** The partition has taken more than it had, by a chown: the others are to have that less. */
     void settle(Account account);
+
+    /** Runs an action after {@link QueuedChange#ROOM_PAUSE}. */
+    void pause(Runnable action);
   }
 
   /** What batches have to know of open files, and tell. */

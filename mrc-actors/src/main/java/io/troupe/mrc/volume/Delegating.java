@@ -101,10 +101,15 @@ final class Delegating implements Grants.Port {
             }));
   }
 
-  /** Answered behind the change of the records: the next Volume waits for nobody who has left. */
+  /**
+   * Answered behind the change of the records: the next Volume waits for nobody who has left. The
+   * holder's allowances end with its term.
+   */
   void end(VolumeCommand.EndTerm c) {
     grants.end(c);
-    changes.accept(QueuedChange.reclaiming(n -> Result.ok(Done.DONE), c.replyTo()::tell));
+    long upTo = grants.hasTerm(c.holder()) ? 0 : Long.MAX_VALUE;
+    changes.accept(
+        QueuedChange.reclaiming(n -> n.allowances().release(c.holder(), upTo), c.replyTo()::tell));
   }
 
   @Override
@@ -139,6 +144,7 @@ final class Delegating implements Grants.Port {
       case VolumeCommand.ReadLink c -> List.of(); // never changes
       case VolumeCommand.GetUsage _,
           VolumeCommand.GetProtection _,
+          VolumeCommand.GetReservation _,
           VolumeCommand.GetQuotas _,
           VolumeCommand.ListQuotas _,
           VolumeCommand.ReadAudit _ ->

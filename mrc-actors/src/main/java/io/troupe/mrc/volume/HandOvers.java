@@ -13,13 +13,13 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.delegation.Author;
 import io.troupe.mrc.delegation.Grants;
 import io.troupe.mrc.namespace.Namespace;
+import io.troupe.mrc.namespace.NamespaceChange;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import java.time.Clock;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -36,7 +36,7 @@ final class HandOvers {
   private final Consumer<QueuedChange<?>> changes;
   private final Supplier<Room> room;
   private final Clock clock;
-  private final BooleanSupplier seesEachChange;
+  private final Quotas quotas;
 
   HandOvers(
       Namespace namespace,
@@ -46,9 +46,9 @@ final class HandOvers {
       TouchedFiles touched,
       Consumer<QueuedChange<?>> changes,
       Supplier<Room> room,
-      BooleanSupplier seesEachChange,
+      Quotas quotas,
       Clock clock) {
-    this.seesEachChange = seesEachChange;
+    this.quotas = quotas;
     this.namespace = namespace;
     this.directories = directories;
     this.grants = grants;
@@ -60,7 +60,7 @@ final class HandOvers {
   }
 
   private boolean areWelcome() {
-    return room.get() == Room.THERE && opens.hasRoom() && !seesEachChange.getAsBoolean();
+    return room.get() == Room.THERE && opens.hasRoom();
   }
 
   void claim(VolumeCommand.Claim c) {
@@ -77,29 +77,46 @@ final class HandOvers {
   }
 
   void reserve(VolumeCommand.Reserve c) {
-    changes.accept(
-        QueuedChange.<Reserved>growing(
-            n ->
-                areWelcome()
-                    ? n.reserve(RESERVED)
-                    : Result.failed(Errno.ENOSPC, "too much is open"),
-            c.replyTo()::tell));
+    if (quotas.areOn() && !c.usesAllowances()) {
+      c.refuse(Errno.EOPNOTSUPP, "the volume has quotas, which this client does not know yet");
+      return;
+    }
+    QueuedChange<Reserved> change = QueuedChange.growing(n -> reserve(c, n), c.replyTo()::tell);
+    // If a loss of power took the record, the key's new files would be refused.
+    changes.accept(c.grant().isEmpty() ? change : change.synced());
   }
 
-  QueuedChange<Taken> take(VolumeCommand.HandOver c, Optional<Attempt> attempt) {
+  private Result<Reserved> reserve(VolumeCommand.Reserve c, NamespaceChange n) {
+    if (!areWelcome()) {
+      return Result.failed(Errno.ENOSPC, "too much is open");
+    }
+    return c.grant().isEmpty() ? n.reserve(RESERVED) : n.reserve(RESERVED, c.grant(), c.previous());
+  }
+
+  /**
+   * @param auditedClient the client's name, if the volume has an audit log
+   */
+  QueuedChange<Taken> take(
+      VolumeCommand.HandOver c, Optional<Attempt> attempt, Optional<String> auditedClient) {
     Set<Long> made = new HashSet<>();
+    Set<Long> vouched = new HashSet<>();
     return QueuedChange.<Taken>reclaimingAndOpening(
             n -> {
               made.clear(); // a batch may be begun anew
               opens.areAboutToBe(c.opens());
-              return n.take(
-                  c,
-                  inode -> made.contains(inode) || grants.isAlone(c.holder(), inode),
-                  change -> note(change, made));
+              Result<Taken> taken =
+                  n.take(
+                      c,
+                      inode -> made.contains(inode) || grants.isAlone(c.holder(), inode),
+                      auditedClient,
+                      change -> note(change, made, vouched));
+              vouched.removeIf(inode -> !n.vouchers().exist(inode));
+              return taken;
             },
             (result, recalled) -> {
               if (result instanceof Result.Ok<Taken>) {
                 opens.handedOver(c, attempt.map(Attempt::operation), made);
+                vouched.forEach(quotas::vouched);
               }
               c.replyTo()
                   .tell(
@@ -113,9 +130,11 @@ final class HandOvers {
         .leaving(taken -> List.copyOf(made));
   }
 
-  private void note(Deferred change, Set<Long> made) {
+  private void note(Deferred change, Set<Long> made, Set<Long> vouched) {
     if (change instanceof Deferred.Make c) {
       made.add(c.inode());
+    } else if (change instanceof Deferred.Vouch c) {
+      vouched.add(c.writer().inode());
     } else if (change instanceof Deferred.SetAttributes c && c.change().mtime().isPresent()) {
       touched.add(c.inode(), c.at());
     }

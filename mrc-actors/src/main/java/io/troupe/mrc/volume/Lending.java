@@ -5,6 +5,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.Lent;
 import io.troupe.actors.quota.Returned;
 import io.troupe.actors.volume.VolumeCommand;
@@ -34,6 +35,12 @@ final class Lending implements Batches.Lender {
   /** A recursive chown is settled in few rounds. */
   private static final Duration SETTLING = Duration.ofMillis(200);
 
+  /** Longer than a change waits for the quota that allowances hold. */
+  private static final Duration SCARCE = Duration.ofSeconds(3);
+
+  /** A request for a round, and what it lacks. */
+  private record Waiter(Amount needed, Consumer<Lent.Verdict> answer) {}
+
   private final int self;
   private final int partitions;
   private final QuotaRecords records;
@@ -41,12 +48,15 @@ final class Lending implements Batches.Lender {
   private final Consumer<QueuedChange<?>> changes;
 
   /** Accounts of which a round is under way, with who waits for the next. */
-  private final Map<Account, List<Consumer<Lent.Verdict>>> next = new HashMap<>();
+  private final Map<Account, List<Waiter>> next = new HashMap<>();
 
   /** Who waits for the same as somebody has asked the first partition for. */
   private final Map<Lack, List<Consumer<Lent.Verdict>>> borrowing = new HashMap<>();
 
   private final Set<Account> overdrawn = new HashSet<>();
+
+  /** How many recent rounds have found quota of each account in vouchers or allowances here. */
+  private final Map<Account, Integer> scarce = new HashMap<>();
 
   /**
    * @param partitions how many the volume has
@@ -70,11 +80,31 @@ final class Lending implements Batches.Lender {
         Duration.ZERO,
         () -> {
           if (self == 0) {
-            collect(lack.account(), answer);
+            collect(lack.account(), lack.needed(), answer);
           } else {
             borrow(lack, answer);
           }
         });
+  }
+
+  @Override
+  public void pause(Runnable action) {
+    around.later(QueuedChange.ROOM_PAUSE, action);
+  }
+
+  /** Whether a change may be waiting for allowances to come back, so that none is to be granted. */
+  boolean isScarce(Account account) {
+    return scarce.containsKey(account);
+  }
+
+  /** Returns what vouchers and allowances hold here. */
+  private Amount wantedBack(Account account) {
+    Amount vouched = records.balance(account).vouched();
+    if (!vouched.isNone()) {
+      scarce.merge(account, 1, Integer::sum);
+      around.later(SCARCE, () -> scarce.computeIfPresent(account, (a, n) -> n > 1 ? n - 1 : null));
+    }
+    return vouched;
   }
 
   @Override
@@ -140,6 +170,7 @@ final class Lending implements Batches.Lender {
   }
 
   void giveBack(VolumeCommand.Collect c) {
+    wantedBack(c.account());
     changes.accept(
         QueuedChange.<Returned>reclaiming(
                 n -> Result.ok(n.loans().giveBack(c.account(), c.lent())), c.replyTo()::tell)
@@ -171,7 +202,7 @@ final class Lending implements Batches.Lender {
           if (lent.verdict() == Lent.Verdict.GIVEN) {
             c.replyTo().tell(Result.ok(lent));
           } else {
-            collect(c.account(), afterAll);
+            collect(c.account(), c.needed(), afterAll);
           }
         });
   }
@@ -179,36 +210,36 @@ final class Lending implements Batches.Lender {
   /**
    * Has all room here that nobody had taken when this was asked.
    *
+   * @param needed 0 of what is not lacking
    * @param answer is told what it means if that is too little
    */
-  void collect(Account account, Consumer<Lent.Verdict> answer) {
-    List<Consumer<Lent.Verdict>> waiting = next.get(account);
+  void collect(Account account, Amount needed, Consumer<Lent.Verdict> answer) {
+    Waiter waiter = new Waiter(needed, answer);
+    List<Waiter> waiting = next.get(account);
     if (waiting == null) {
-      new Round(account, List.of(answer)).begin();
+      new Round(account, List.of(waiter)).begin();
     } else {
-      waiting.add(answer);
+      waiting.add(waiter);
     }
   }
 
   /** One round through all other partitions. */
   private final class Round {
     private final Account account;
-    private final List<Consumer<Lent.Verdict>> waiting;
+    private final List<Waiter> waiting;
     private final Map<Integer, Returned> answers = new TreeMap<>();
     private final int others = partitions - 1;
     private int heard;
 
-    Round(Account account, List<Consumer<Lent.Verdict>> waiting) {
+    Round(Account account, List<Waiter> waiting) {
       this.account = account;
       this.waiting = waiting;
     }
 
     void begin() {
+      Amount vouched = wantedBack(account);
       if (others == 0) {
-        end(
-            records.balance(account).vouchedBytes() > 0
-                ? Lent.Verdict.NOT_YET
-                : Lent.Verdict.REFUSED);
+        end(Optional.of(vouched));
         return;
       }
       next.put(account, new ArrayList<>());
@@ -217,7 +248,7 @@ final class Lending implements Batches.Lender {
               IntStream.rangeClosed(1, others)
                   .mapToObj(p -> n.accounts().records().loan(account, p).lent())
                   .toList(),
-          this::end,
+          unknown -> end(Optional.empty()),
           lent ->
               IntStream.rangeClosed(1, others)
                   .forEach(
@@ -233,28 +264,40 @@ final class Lending implements Batches.Lender {
         answers.put(partition, returned);
       }
       if (++heard == others) {
-        commit(this::note, this::end, this::end);
+        commit(this::note, unknown -> end(Optional.empty()), this::end);
       }
     }
 
-    private Lent.Verdict note(NamespaceChange n) {
+    private Optional<Amount> note(NamespaceChange n) {
       answers.forEach((partition, returned) -> n.loans().collected(account, partition, returned));
       if (answers.size() < others) {
-        return Lent.Verdict.UNKNOWN;
+        return Optional.empty();
       }
-      boolean isVouched =
-          n.accounts().records().balance(account).vouchedBytes() > 0
-              || answers.values().stream().anyMatch(r -> r.vouchedBytes() > 0);
-      return isVouched ? Lent.Verdict.NOT_YET : Lent.Verdict.REFUSED;
+      return Optional.of(
+          answers.values().stream()
+              .map(Returned::vouched)
+              .reduce(n.accounts().records().balance(account).vouched(), Amount::plus));
     }
 
-    private void end(Lent.Verdict verdict) {
-      List<Consumer<Lent.Verdict>> later =
-          Optional.ofNullable(next.remove(account)).orElse(List.of());
+    /**
+     * @param vouched what vouchers and allowances hold in all partitions; empty if unknown
+     */
+    private void end(Optional<Amount> vouched) {
+      List<Waiter> later = Optional.ofNullable(next.remove(account)).orElse(List.of());
       if (!later.isEmpty()) {
         new Round(account, later).begin();
       }
-      waiting.forEach(w -> w.accept(verdict));
+      for (Waiter w : waiting) {
+        w.answer()
+            .accept(
+                vouched
+                    .map(
+                        v ->
+                            v.within(w.needed()).isNone()
+                                ? Lent.Verdict.REFUSED
+                                : Lent.Verdict.NOT_YET)
+                    .orElse(Lent.Verdict.UNKNOWN));
+      }
     }
   }
 

@@ -36,6 +36,13 @@ final class Oversight {
         : Optional.empty();
   }
 
+  /** The name of the client for the entries of its deferred changes; empty without a log. */
+  Optional<String> auditedClient(Optional<Attempt> attempt) {
+    return audits
+        ? Optional.of(attempt.flatMap(Attempt::requester).orElse(Requester.UNKNOWN).client())
+        : Optional.empty();
+  }
+
   /** Returns the change of that command. */
   <T> QueuedChange<T> of(
       QueuedChange<T> change, VolumeCommand.Repeatable command, Optional<Attempt> attempt) {

@@ -12,6 +12,7 @@ import io.troupe.mrc.delegation.Grants;
 import io.troupe.mrc.namespace.Lack;
 import io.troupe.mrc.namespace.NamespaceChange;
 import io.troupe.mrc.namespace.Replay;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -30,6 +31,12 @@ import java.util.function.ToLongFunction;
  * One change that waits for its batch, and who is to be told of its outcome once that is durable.
  */
 final class QueuedChange<T> {
+  /** Between two searches for quota that vouchers or allowances hold. */
+  static final Duration ROOM_PAUSE = Duration.ofMillis(100);
+
+  /** Mounts return what they have not used within two seconds. */
+  private static final int MOST_PAUSES = 25;
+
   /** By a client that may do so again. */
   private record Asked<T>(Attempt attempt, Replay<T> replay) {
     Asked<T> joinedBy(Asked<T> other) {
@@ -54,6 +61,7 @@ final class QueuedChange<T> {
   private Map<Account, Lent.Verdict> verdicts = Map.of();
 
   private boolean waitsForVouchers;
+  private int pauses;
 
   /** Each is told at once, and tells others by the executor. */
   private final List<BiConsumer<Result<T>, Executor>> answers = new ArrayList<>(1);
@@ -252,6 +260,10 @@ final class QueuedChange<T> {
       lender.find(
           lack.get(),
           verdict -> {
+            if (verdict == Lent.Verdict.NOT_YET && !waitsForVouchers && pauses++ < MOST_PAUSES) {
+              lender.pause(again);
+              return;
+            }
             if (verdict != Lent.Verdict.GIVEN) {
               verdicts = new HashMap<>(verdicts);
               verdicts.put(lack.get().account(), verdict);

@@ -1,8 +1,10 @@
 package io.troupe.mrc.volume;
 
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.Lent;
 import io.troupe.actors.quota.Voucher;
 import io.troupe.actors.volume.VolumeCommand;
@@ -17,13 +19,15 @@ import java.util.stream.Stream;
 
 /**
  * What a Volume does about quotas beside its changes: sets limits, counts what was there before,
- * and gives vouchers.
+ * and gives vouchers and allowances.
  */
 final class Quotas {
   /** Inodes in a batch: some milliseconds. */
   private static final int STEP = 2_000;
 
   private static final Duration PAUSE = Duration.ofSeconds(1);
+
+  private static final Duration ALLOWANCE_SWEEP = Duration.ofSeconds(20);
 
   private final PartitionId partition;
   private final QuotaRecords records;
@@ -37,6 +41,8 @@ final class Quotas {
 
   private boolean counts;
   private boolean sweeps;
+  private boolean sweepsAllowances;
+  private boolean areOn;
 
   Quotas(
       PartitionId partition,
@@ -53,11 +59,21 @@ final class Quotas {
     this.changes = changes;
   }
 
+  /** Whether the volume has the feature, according to the DIR. */
+  boolean areOn() {
+    return areOn;
+  }
+
+  void switchOn(boolean isOn) {
+    areOn = isOn;
+  }
+
   /** When the records count for the first time. */
   void begin() {
     if (records.areKept()) {
       vouched.addAll(records.vouchedFiles());
       sweepLater();
+      sweepAllowancesLater();
       count();
       records.overdrawn().forEach(lending::settle);
     }
@@ -85,7 +101,9 @@ final class Quotas {
   private void limited(VolumeCommand.SetQuota c, Result<Boolean> result) {
     if (result.equals(Result.ok(true)) && partition.number() == 0) {
       lending.collect(
-          c.account(), verdict -> c.replyTo().tell(Result.ok(verdict != Lent.Verdict.UNKNOWN)));
+          c.account(),
+          Amount.NONE,
+          verdict -> c.replyTo().tell(Result.ok(verdict != Lent.Verdict.UNKNOWN)));
     } else {
       c.replyTo().tell(result);
       count();
@@ -119,12 +137,56 @@ final class Quotas {
                 n -> n.vouchers().vouch(c.writer(), c.reachBytes(), c.spareBytes()),
                 result -> {
                   if (result instanceof Result.Ok<Voucher>) {
-                    vouched.add(c.writer().inode());
-                    sweepLater();
+                    vouched(c.writer().inode());
                   }
                   c.replyTo().tell(result);
                 })
             .patient());
+  }
+
+  /** The file has a voucher, which ends if its writer is gone. */
+  void vouched(long inode) {
+    vouched.add(inode);
+    sweepLater();
+  }
+
+  /** Synced: if a loss of power took the allowance, its holder would exceed the limit. */
+  void allow(VolumeCommand.Allow c) {
+    changes.accept(
+        QueuedChange.<Amount>growing(
+                n ->
+                    !n.isLive() || c.scope().accounts().stream().anyMatch(lending::isScarce)
+                        ? Result.ok(Amount.NONE)
+                        : n.allowances().grant(c),
+                result -> {
+                  sweepAllowancesLater();
+                  c.replyTo().tell(result);
+                })
+            .patient()
+            .synced());
+  }
+
+  void release(long holder, long upTo, Consumer<Result<Done>> answer) {
+    changes.accept(QueuedChange.reclaiming(n -> n.allowances().release(holder, upTo), answer));
+  }
+
+  private void sweepAllowancesLater() {
+    if (!sweepsAllowances) {
+      sweepsAllowances = true;
+      around.later(ALLOWANCE_SWEEP, this::sweepAllowances);
+    }
+  }
+
+  private void sweepAllowances() {
+    changes.accept(
+        QueuedChange.<Boolean>reclaiming(
+            n -> Result.ok(n.allowances().sweep()),
+            anyLeft -> {
+              sweepsAllowances = false;
+              if (!anyLeft.equals(Result.ok(false))) {
+                sweepAllowancesLater();
+              }
+            }));
   }
 
   void giveBack(VolumeCommand.ReturnVoucher c) {

@@ -21,6 +21,8 @@ final class Reads {
       case VolumeCommand.GetUsage c -> c.replyTo().tell(namespace.usage());
       case VolumeCommand.GetProtection c ->
           c.replyTo().tell(namespace.protection(c.inode(), c.name()));
+      case VolumeCommand.GetReservation c ->
+          c.replyTo().tell(namespace.reservation(c.inode(), c.grant()));
       case VolumeCommand.GetQuotas c ->
           c.replyTo()
               .tell(

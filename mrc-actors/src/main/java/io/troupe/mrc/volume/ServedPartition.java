@@ -26,6 +26,7 @@ import java.time.Clock;
 import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongPredicate;
 
 /**
  * A partition while one node serves it: what {@link VolumeEntity} does, without its actor. Reads
@@ -51,7 +52,6 @@ final class ServedPartition {
   private final Oversight oversight = new Oversight(this::change);
   private final Lending lending;
   private final Quotas quotas;
-  private boolean hasFeatures;
 
   /**
    * Begins to serve; the records do not count yet.
@@ -138,6 +138,11 @@ final class ServedPartition {
             () -> batches().underWay(),
             incarnation,
             rules);
+    this.lending =
+        new Lending(partition, directories.partitions(), namespace.quotas(), around, this::change);
+    // The size of a closed file may still be in the backlog of the mount that holds it.
+    LongPredicate mayGrow = inode -> opens.mayBeOpen(inode) || grants().isHeldAlone(inode);
+    this.quotas = new Quotas(partition, namespace.quotas(), lending, mayGrow, around, this::change);
     this.handOvers =
         new HandOvers(
             namespace,
@@ -147,12 +152,9 @@ final class ServedPartition {
             touched,
             this::change,
             disk::room,
-            () -> hasFeatures,
+            quotas,
             clock);
-    this.lending =
-        new Lending(partition, directories.partitions(), namespace.quotas(), around, this::change);
-    this.quotas =
-        new Quotas(partition, namespace.quotas(), lending, opens::mayBeOpen, around, this::change);
+
     this.watchers = new Watchers(around, this::change);
     this.batches =
         new Batches(
@@ -176,7 +178,7 @@ final class ServedPartition {
   /** What the directory says of the volume now. */
   void goBy(VolumePolicy policy, int protocol) {
     policy.durability().ifPresent(batches::goBy);
-    hasFeatures = !policy.features().isEmpty();
+    quotas.switchOn(policy.features().contains(VolumeFeature.QUOTAS));
     oversight.audit(policy.features().contains(VolumeFeature.AUDIT));
     if (protocol >= Protocol.GRANTS) {
       batches.noteParents();
@@ -272,7 +274,7 @@ final class ServedPartition {
       case VolumeCommand.EndTerm c -> delegating.end(c);
       case VolumeCommand.Claim c -> handOvers.claim(c);
       case VolumeCommand.Reserve c -> handOvers.reserve(c);
-      case VolumeCommand.HandOver c -> change(handOvers.take(c, Optional.empty()).synced());
+      case VolumeCommand.HandOver c -> change(take(c, Optional.empty()).synced());
       case VolumeCommand.Watch c -> watchers.watch(c);
       case VolumeCommand.Enclose c ->
           change(
@@ -282,6 +284,9 @@ final class ServedPartition {
       case VolumeCommand.SetQuota c -> quotas.set(c);
       case VolumeCommand.Vouch c -> quotas.vouch(c);
       case VolumeCommand.ReturnVoucher c -> quotas.giveBack(c);
+      case VolumeCommand.Allow c -> quotas.allow(c);
+      case VolumeCommand.ReturnAllowances c ->
+          quotas.release(c.holder(), c.upTo(), c.replyTo()::tell);
       case VolumeCommand.Borrow c -> lending.lend(c);
       case VolumeCommand.Collect c -> lending.giveBack(c);
       case VolumeCommand.Audit c -> oversight.add(c.entry(), c.replyTo()::tell);
@@ -400,10 +405,14 @@ final class ServedPartition {
           change(
               oversight.of(truncate(c), c, Optional.of(attempt)).once(attempt, Replay.DESCRIBED));
       case VolumeCommand.HandOver c -> {
-        QueuedChange<Taken> taking = handOvers.take(c, Optional.of(attempt));
+        QueuedChange<Taken> taking = take(c, Optional.of(attempt));
         change(DiskLag.isReliedOn(attempt) ? taking.synced() : taking);
       }
     }
+  }
+
+  private QueuedChange<Taken> take(VolumeCommand.HandOver c, Optional<Attempt> attempt) {
+    return handOvers.take(c, attempt, oversight.auditedClient(attempt));
   }
 
   private QueuedChange<?> operation(VolumeCommand.Change c, Optional<Attempt> attempt) {

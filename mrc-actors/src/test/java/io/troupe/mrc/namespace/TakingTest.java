@@ -23,6 +23,7 @@ import io.troupe.mrc.placement.DirectoryPlacement;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.Function;
 import java.util.stream.Collectors;
@@ -95,7 +96,7 @@ final class TakingTest {
             List.of(),
             kit.system().ignoreRef(),
             kit.system().ignoreRef());
-    return at(130, n -> n.take(command, inode -> false, change -> {}));
+    return at(130, n -> n.take(command, inode -> false, Optional.empty(), change -> {}));
   }
 
   private Deferred make(long parent, Name name) {
@@ -174,6 +175,22 @@ final class TakingTest {
 
     assertThat(names()).isEqualTo(Map.of("a", original));
     assertThat(namespace.garbage(0, 10)).extracting(Tree.Garbage::inode).containsExactly(reserved);
+  }
+
+  @Test
+  void aDirectoryThatOthersHaveFilledIsNotRemoved() {
+    long empty = at(100, n -> n.makeDirectory(ROOT, A, 0755, Caller.ROOT)).inode();
+    long filled = at(100, n -> n.makeDirectory(ROOT, B, 0755, Caller.ROOT)).inode();
+    at(120, n -> n.createFile(filled, A, 0644, Caller.ROOT, true));
+
+    Taken taken =
+        handOver(
+            1,
+            new Deferred.RemoveDirectory(ANSWERED, ROOT, A, empty, OptionalInt.empty()),
+            new Deferred.RemoveDirectory(ANSWERED, ROOT, B, filled, OptionalInt.empty()));
+
+    assertThat(taken.conflicts()).hasSize(1);
+    assertThat(names()).isEqualTo(Map.of("b", filled));
   }
 
   @Test

@@ -176,7 +176,7 @@ final class TreesAndAccountsTest {
     volume.grow(one, 15);
     volume.done(n -> n.vouchers().giveBack(writer(one, 1, 2), 20));
 
-    assertThat(balance(account).vouchedBytes()).isEqualTo(5);
+    assertThat(balance(account).vouched().bytes()).isEqualTo(5);
     assertThat(volume.done(n -> n.vouchers().vouch(writer(other, 2, 2), 80, 1_000)).reachBytes())
         .isEqualTo(80);
   }
@@ -188,10 +188,10 @@ final class TreesAndAccountsTest {
     volume.done(n -> n.vouchers().vouch(writer(file, 1, 3), 50, 0));
 
     volume.done(n -> n.vouchers().giveBack(writer(file, 1, 2), 10));
-    assertThat(balance(Account.VOLUME).vouchedBytes()).isEqualTo(50);
+    assertThat(balance(Account.VOLUME).vouched().bytes()).isEqualTo(50);
 
     volume.done(n -> Result.ok(n.vouchers().sweep(file, false)));
-    assertThat(balance(Account.VOLUME).vouchedBytes()).isZero();
+    assertThat(balance(Account.VOLUME).vouched().bytes()).isZero();
   }
 
   @Test

@@ -2,6 +2,9 @@ package io.troupe.mrc.volume;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.delegation.Reserved;
+import io.troupe.actors.delegation.Taken;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -22,6 +25,7 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
+import io.troupe.actors.quota.QuotaScope;
 import io.troupe.actors.quota.Voucher;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.Attempt;
@@ -99,7 +103,9 @@ final class QuotaSim {
     /** What a partition has given away may be lost with the power. */
     SYNCS_NOTHING,
     /** The first partition is not told what the others have. */
-    COLLECTS_NOTHING
+    COLLECTS_NOTHING,
+    /** A mount defers changes although it was refused an allowance. */
+    DEFERS_WITHOUT_ALLOWANCE
   }
 
   private record Event(long at, long order, Runnable action) {}
@@ -261,7 +267,7 @@ final class QuotaSim {
     }
 
     private void step() {
-      int dice = random.nextInt(10);
+      int dice = random.nextInt(12);
       if (dice < 3) {
         Name name = name();
         made.add(name);
@@ -276,9 +282,78 @@ final class QuotaSim {
             file,
             r -> new VolumeCommand.BeginTruncate(file, size, Optional.empty(), 0, r),
             result -> next());
-      } else {
+      } else if (dice < 10) {
         write();
+      } else {
+        defer();
       }
+    }
+
+    /** Creates and writes a file on an allowance, whose return may be lost. */
+    private void defer() {
+      long holder = random.nextLong();
+      Amount wanted = new Amount(1 + random.nextInt(60), 1 + random.nextInt(2));
+      QuotaScope scope = new QuotaScope(USER.uid(), USER.gid(), List.of());
+      Runnable giveBack =
+          () ->
+              QuotaSim.this.<Done>ask(
+                  directory,
+                  r -> new VolumeCommand.ReturnAllowances(holder, 1, r),
+                  returned -> next());
+      QuotaSim.this.<Amount>ask(
+          directory,
+          r -> new VolumeCommand.Allow(holder, 1, directory, scope, wanted, r),
+          given -> {
+            if (!given.equals(Result.ok(wanted)) && flaw != Flaw.DEFERS_WITHOUT_ALLOWANCE) {
+              giveBack.run();
+              return;
+            }
+            QuotaSim.this.<Reserved>ask(
+                directory,
+                VolumeCommand.Reserve::new,
+                numbers -> {
+                  if (numbers instanceof Result.Ok<Reserved>(Reserved reserved)) {
+                    after(random.nextInt(200), newFile(holder, reserved, wanted.bytes(), giveBack));
+                  } else {
+                    giveBack.run();
+                  }
+                });
+          });
+    }
+
+    private Runnable newFile(long holder, Reserved reserved, long bytes, Runnable then) {
+      long inode = reserved.first();
+      FileTime at = reserved.at();
+      List<Deferred> changes =
+          List.of(
+              new Deferred.Make(
+                  at,
+                  directory,
+                  name(),
+                  inode,
+                  FileType.REGULAR.bits(),
+                  0,
+                  USER,
+                  Optional.of(XLOCS),
+                  Optional.empty()),
+              new Deferred.Vouch(at, new VolumeCommand.Writer(inode, id, 1), bytes),
+              new Deferred.ReportSize(at, inode, 0, random.nextLong(bytes + 1), at, false));
+      return () -> handOver(holder, changes, then);
+    }
+
+    private void handOver(long holder, List<Deferred> changes, Runnable then) {
+      QuotaSim.this.<Taken>ask(
+          directory,
+          r ->
+              new VolumeCommand.HandOver(
+                  holder, 1, changes, List.of(), SimRefs.session("mount"), r),
+          taken -> {
+            if (taken instanceof Result.Ok<Taken>) {
+              then.run();
+            } else {
+              handOver(holder, changes, then);
+            }
+          });
     }
 
     /** What a partition has vouched for may be lost with its power, and the writes with it. */

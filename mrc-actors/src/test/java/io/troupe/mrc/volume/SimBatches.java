@@ -90,6 +90,11 @@ final class SimBatches {
               }
 
               @Override
+              public void pause(Runnable action) {
+                throw new AssertionError("there is no quota");
+              }
+
+              @Override
               public void settle(Account account) {
                 throw new AssertionError("there is no quota");
               }

@@ -248,6 +248,34 @@ final class GuestsTest {
   }
 
   @Test
+  void deferredChangesKeepTheQuotaTheAuditLogAndThePermissions() throws IOException {
+    Shell.run(mount, ALICE + "mkdir -p many/in");
+    teams.output("has", "quota set home:/a/many --bytes 1GiB --files 1502");
+    Path in = mount.resolve("many/in");
+
+    // Each call that fails prints a line. The other user is refused while changes are deferred.
+    Shell.run(in, ALICE + "sh -c 'for i in $(seq 100); do echo x >f$i; done'");
+    assertThat(Shell.attempt(in, "touch of-root").output()).contains("Permission denied");
+    String refused =
+        Shell.attempt(in, ALICE + "sh -c 'for i in $(seq 101 1503); do echo x >f$i; done'")
+            .output();
+
+    assertThat(refused.lines())
+        .hasSize(3)
+        .allMatch(line -> line.matches(".*f150[123]: Disk quota exceeded"));
+    Shell.run(in, "sync f1");
+    assertThat(get(teams.home.stat("/a/many/in/f100")).uid()).isEqualTo(2001);
+    assertThat(Shell.run(in, "cat f1 f100 f1500")).isEqualTo("x\nx\nx\n");
+    Shell.run(mount, ALICE + "sh -c 'rm -r many/in && sync many'");
+    String log = teams.output("rmdir", "audit home").replaceAll(" +", " ");
+    assertThat(log.lines().filter(line -> line.contains("team 2001 create ok /a/many/in/")))
+        .hasSize(1500);
+    assertThat(log.lines().filter(line -> line.contains("team 2001 unlink ok /a/many/in/")))
+        .hasSize(1500);
+    assertThat(log).as("a capability for files whose creation is deferred").contains("reserved=");
+  }
+
+  @Test
   void theAuditLogSaysWhoDidWhat() throws IOException {
     Shell.run(
         mount,

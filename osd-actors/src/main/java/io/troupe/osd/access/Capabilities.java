@@ -138,7 +138,7 @@ public final class Capabilities {
     if (!c.bearer().equals(guest.uuid())) {
       return Optional.of("of another client");
     }
-    if (!c.file().equals(request.file())) {
+    if (!c.covers(request.file())) {
       return Optional.of("for another file");
     }
     if (!c.osds().contains(request.set() == 0 ? self : OsdId.ofSet(request.set()))) {
@@ -159,13 +159,15 @@ public final class Capabilities {
   /** One that was overtaken by a newer one takes nothing away. */
   private synchronized void keep(Bearer guest, int set, Capability c) {
     Instant now = clock.instant();
-    for (int right : new int[] {Rights.READ, Rights.WRITE}) {
-      Subject subject = new Subject(guest.id(), c.file(), set, right);
-      if (c.allows(right)
-          && find(subject)
-              .filter(s -> s.until().isAfter(c.until()) && s.view() >= c.view())
-              .isEmpty()) {
-        shown.putLast(subject, new Shown(c.view(), c.until()));
+    for (FileId file : c.covered()) {
+      for (int right : new int[] {Rights.READ, Rights.WRITE}) {
+        Subject subject = new Subject(guest.id(), file, set, right);
+        if (c.allows(right)
+            && find(subject)
+                .filter(s -> s.until().isAfter(c.until()) && s.view() >= c.view())
+                .isEmpty()) {
+          shown.putLast(subject, new Shown(c.view(), c.until()));
+        }
       }
     }
     while (!shown.isEmpty()

@@ -23,6 +23,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 final class CapabilitiesTest {
@@ -122,6 +123,30 @@ final class CapabilitiesTest {
 
     assertThat(admits(LIMITED, read)).isFalse();
     assertThat(shows(signed)).isFalse();
+  }
+
+  @Test
+  void aCapabilityForARunCoversExactlyItsFiles() {
+    FileId before = new FileId(FILE.volume(), FILE.inode() - 1);
+    Capability run =
+        new Capability(
+            MRC,
+            1,
+            LIMITED.uuid(),
+            before,
+            Rights.WRITE,
+            1,
+            now.plus(Capability.VALIDITY),
+            List.of(OSD),
+            3);
+
+    assertThat(shows(run.signed(SECRET))).isTrue();
+
+    assertThat(
+            LongStream.rangeClosed(-1, 3)
+                .mapToObj(i -> new FileId(FILE.volume(), before.inode() + i))
+                .map(file -> admits(LIMITED, request(ObjectRequest.Kind.WRITE, file, 1))))
+        .containsExactly(false, true, true, true, false);
   }
 
   @Test

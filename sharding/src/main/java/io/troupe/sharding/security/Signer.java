@@ -63,20 +63,29 @@ public final class Signer {
     return keys.find(number).<Result<byte[]>>map(Result::ok).orElse(Result.failed(Errno.ENOENT));
   }
 
-  /** One that is valid from now on. */
-  public byte[] sign(Bearer bearer, FileId file, int rights, XLocSet xlocs) {
+  /**
+   * A capability that is valid from now on.
+   *
+   * @param places of the file, and of each further file of a run; all in the same view
+   */
+  public byte[] sign(Bearer bearer, FileId file, int rights, List<XLocSet> places) {
     SigningKeys.Secret secret = keys.current();
     List<OsdId> osds =
-        xlocs.replicas().stream().flatMap(r -> r.osds().stream()).distinct().toList();
+        places.stream()
+            .flatMap(x -> x.replicas().stream())
+            .flatMap(r -> r.osds().stream())
+            .distinct()
+            .toList();
     return new Capability(
             self,
             secret.number(),
             bearer.uuid(),
             file,
             rights,
-            xlocs.version(),
+            places.getFirst().version(),
             Instant.now().plus(Capability.VALIDITY),
-            osds)
+            osds,
+            places.size())
         .signed(secret.bytes());
   }
 

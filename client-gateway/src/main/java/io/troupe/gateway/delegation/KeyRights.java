@@ -1,0 +1,143 @@
+package io.troupe.gateway.delegation;
+
+import io.troupe.actors.access.ChangeAuthorizer;
+import io.troupe.actors.access.Grant;
+import io.troupe.actors.access.IdMap;
+import io.troupe.actors.access.Identity;
+import io.troupe.actors.access.Protection;
+import io.troupe.actors.access.Renumbering;
+import io.troupe.actors.access.Steps;
+import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.volume.AttributeRules;
+import io.troupe.actors.volume.VolumeCommand;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletionStage;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/**
+ * Predicts whether the MRC will authorize a deferred change of a key that maps users, with the
+ * MRC's own rules. The mount knows neither ACLs nor unmapped owners, so it assumes the worst, and
+ * leaves doubtful changes to the gate, which refuses them at the call.
+ */
+record KeyRights(HeldCache cache, Grant grant, Renumbering numbers)
+    implements ChangeAuthorizer.Inodes {
+  /** Stands for a user or group whose number in the cluster is not known. No key maps it. */
+  static final int UNKNOWN = -1;
+
+  /** With an ACL these bits are its mask, not the rights of the group. */
+  private static final int GROUP_BITS = 070;
+
+  /** Empty for a key that may act as any user. */
+  static Optional<KeyRights> of(HeldCache cache, Optional<Grant> grant) {
+    return grant.flatMap(g -> Renumbering.of(g).map(numbers -> new KeyRights(cache, g, numbers)));
+  }
+
+  /** The owner that this mount will see for what a caller creates. */
+  Caller shown(Caller caller) {
+    return numbers.shown(numbers.in(caller));
+  }
+
+  /** The owner in the cluster of what a caller creates in a directory. */
+  Caller ownerOfNew(Attributes directory, Caller caller) {
+    Caller in = numbers.in(caller);
+    return new Caller(in.uid(), AttributeRules.groupOfNew(inCluster(directory), in));
+  }
+
+  /** With the cluster's numbers of owner and group, or {@link #UNKNOWN}. */
+  Attributes inCluster(Attributes shown) {
+    Optional<Held.Inode> held = cache.held(shown.inode());
+    Caller owner =
+        held.flatMap(inode -> inode.creator)
+            .filter(creator -> numbers.shown(creator).equals(new Caller(shown.uid(), shown.gid())))
+            .orElseGet(
+                () ->
+                    new Caller(
+                        in(
+                            numbers.uids(),
+                            shown.uid(),
+                            held.filter(inode -> inode.isBare).isPresent()),
+                        in(numbers.gids(), shown.gid(), false)));
+    return shown.withOwner(owner.uid(), owner.gid());
+  }
+
+  /**
+   * @param isOwn this mount has created the inode, so that nobody stands for no unmapped user
+   */
+  private static int in(IdMap map, int shown, boolean isOwn) {
+    if (shown == IdMap.NOBODY) {
+      return isOwn && map.toCluster(shown) == IdMap.NOBODY ? IdMap.NOBODY : UNKNOWN;
+    }
+    if (shown == 0 && map.find(0).isEmpty()) {
+      return 0;
+    }
+    return map.isOfOne(shown) ? map.toCluster(shown) : UNKNOWN;
+  }
+
+  /** Whether the MRC will apply the change as the mount shows it. */
+  boolean allow(Deferred change, ActorRef<?> unanswered) {
+    return switch (change) {
+      case Deferred.Mutation c -> {
+        VolumeCommand.Change asked = c.asChange(unanswered);
+        yield new ChangeAuthorizer(grant, c.uid(), this)
+                    .authorize(asked)
+                    .toCompletableFuture()
+                    .join()
+                instanceof Result.Ok<ChangeAuthorizer.Passed>(ChangeAuthorizer.Passed passed)
+            && looksAlike(asked, passed.change());
+      }
+      case Deferred.Vouch c ->
+          new ChangeAuthorizer(grant, OptionalInt.empty(), this)
+                  .authorizeWrite(c.writer().inode())
+                  .toCompletableFuture()
+                  .join()
+              instanceof Result.Ok<Protection>;
+      case Deferred.ReturnVoucher c -> true;
+    };
+  }
+
+  /** Authorization may clear set-group-id, and a new owner may be shown by another number. */
+  private boolean looksAlike(VolumeCommand.Change asked, VolumeCommand.Change passed) {
+    if (asked instanceof VolumeCommand.MakeNode a && passed instanceof VolumeCommand.MakeNode p) {
+      return a.mode() == p.mode();
+    }
+    if (asked instanceof VolumeCommand.SetAttributes a
+        && passed instanceof VolumeCommand.SetAttributes p) {
+      int uid = p.change().uid().orElse(0);
+      int gid = p.change().gid().orElse(0);
+      Caller shown = numbers.shown(new Caller(uid, gid));
+      return a.change().mode().equals(p.change().mode())
+          && uid != UNKNOWN
+          && gid != UNKNOWN
+          && a.change().uid().orElse(shown.uid()) == shown.uid()
+          && a.change().gid().orElse(shown.gid()) == shown.gid();
+    }
+    return true;
+  }
+
+  /** The gate checks the path of an unmapped user separately, which the mount cannot predict. */
+  @Override
+  public CompletionStage<Result<Protection>> find(Identity who, long inode, Name name) {
+    return Steps.then(
+        protection(inode, Math.max(0, cache.target(inode, name))),
+        found -> Steps.okIf(!who.isNobody() || who.owns(found.attributes()), found, Errno.EACCES));
+  }
+
+  @Override
+  public CompletionStage<Result<Protection>> any(long inode) {
+    return protection(inode, 0);
+  }
+
+  private CompletionStage<Result<Protection>> protection(long inode, long target) {
+    return cache
+        .attributes(inode)
+        .map(a -> inCluster(a).withMode(a.mode() & ~GROUP_BITS))
+        .map(a -> Steps.ok(new Protection(a, new byte[0], 0, target, Optional.empty())))
+        .orElseGet(() -> Steps.denied(""));
+  }
+}

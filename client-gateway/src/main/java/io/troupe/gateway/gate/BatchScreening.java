@@ -1,0 +1,138 @@
+package io.troupe.gateway.gate;
+
+import io.troupe.actors.access.ChangeAuthorizer;
+import io.troupe.actors.access.Grant;
+import io.troupe.actors.access.Identity;
+import io.troupe.actors.access.Protection;
+import io.troupe.actors.access.Restriction;
+import io.troupe.actors.access.Steps;
+import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.volume.VolumeCommand;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
+
+/**
+ * The gate's checks of the requests with which a restricted key defers changes. The gate checks
+ * paths, which may lead through several partitions. The MRC authorizes each change as it applies
+ * it, by the {@link Restriction} that is attached here.
+ */
+record BatchScreening(Lookout lookout) {
+  private Grant grant() {
+    return lookout.grant();
+  }
+
+  private Identity anybody() {
+    return Identity.of(grant(), OptionalInt.empty());
+  }
+
+  /** A claim shows attributes, so it passes without the inodes that the key does not reach. */
+  CompletionStage<Result<VolumeCommand>> screen(VolumeCommand.Claim c) {
+    List<Long> asked =
+        c.inodes().stream().limit(grant().writes() ? VolumeCommand.MAX_CLAIMED : 0).toList();
+    return Steps.then(
+        look(asked),
+        failures ->
+            Steps.ok(new VolumeCommand.Claim(c.holder(), reachable(asked, failures), c.replyTo())));
+  }
+
+  CompletionStage<Result<VolumeCommand>> screen(VolumeCommand.Reserve c) {
+    return grant().writes()
+        ? Steps.ok(
+            new VolumeCommand.Reserve(
+                c.replyTo(), c.usesAllowances(), c.previous(), grant().words()))
+        : ChangeAuthorizer.readOnly();
+  }
+
+  /** A key sets quota aside only in accounts that it could also fill. */
+  CompletionStage<Result<VolumeCommand>> screen(VolumeCommand.Allow c) {
+    return Steps.then(
+        new ChangeAuthorizer(grant(), OptionalInt.empty(), lookout).authorizeWrite(c.inode()),
+        found -> {
+          Identity who = anybody();
+          boolean isOwn =
+              (who.isRoot() || who.users().test(c.scope().uid()))
+                  && who.isIn(c.scope().gid())
+                  && found.attributes().trees().equals(c.scope().trees());
+          return Steps.okIf(isOwn, c, Errno.EACCES);
+        });
+  }
+
+  CompletionStage<Result<VolumeCommand.Repeatable>> screen(VolumeCommand.HandOver c) {
+    if (Math.max(c.changes().size(), c.opens().size()) > VolumeCommand.MAX_HANDED_OVER) {
+      return Steps.failed(
+          Errno.EINVAL, "more than " + VolumeCommand.MAX_HANDED_OVER + " changes at a time");
+    }
+    // The MRC counts an inode of the batch as reachable only if it really creates the inode.
+    Set<Long> announced = new HashSet<>();
+    Set<Long> existing = new LinkedHashSet<>();
+    for (Deferred change : c.changes()) {
+      change.guardedBy().stream()
+          .filter(inode -> !announced.contains(inode))
+          .forEach(existing::add);
+      if (change instanceof Deferred.Make made) {
+        announced.add(made.inode());
+      }
+    }
+    List<Long> asked = Stream.concat(existing.stream(), c.opens().stream()).distinct().toList();
+    return Steps.then(
+        look(asked),
+        failures -> {
+          List<Long> opens =
+              c.opens().stream().filter(inode -> failures.get(inode) != Errno.EACCES).toList();
+          Restriction restriction = new Restriction(grant().words(), reachable(asked, failures));
+          return Steps.ok(
+              new VolumeCommand.HandOver(
+                  c.holder(),
+                  c.first(),
+                  c.changes(),
+                  opens,
+                  c.session(),
+                  c.replyTo(),
+                  Optional.of(restriction)));
+        });
+  }
+
+  private static List<Long> reachable(List<Long> asked, Map<Long, Errno> failures) {
+    return asked.stream().filter(inode -> !failures.containsKey(inode)).toList();
+  }
+
+  /** Returns the inodes that are missing or out of reach; EAGAIN if that is not known of each. */
+  private CompletionStage<Result<Map<Long, Errno>>> look(List<Long> inodes) {
+    if (grant().seesAll()) {
+      return Steps.ok(Map.of());
+    }
+    Map<Long, Errno> failures = new ConcurrentHashMap<>();
+    CompletableFuture<?>[] looks =
+        inodes.stream()
+            .map(
+                inode ->
+                    lookout
+                        .find(anybody(), inode, Name.NONE)
+                        .thenAccept(
+                            found -> {
+                              if (found instanceof Result.Failed<Protection> f) {
+                                failures.put(inode, f.errno());
+                              }
+                            })
+                        .toCompletableFuture())
+            .toArray(CompletableFuture<?>[]::new);
+    return CompletableFuture.allOf(looks)
+        .thenApply(
+            done ->
+                failures.values().stream().allMatch(e -> e == Errno.ENOENT || e == Errno.EACCES)
+                    ? Result.ok(failures)
+                    : Result.failed(Errno.EAGAIN, "not all inodes could be looked up"));
+  }
+}
