@@ -87,6 +87,7 @@ final class ReleasedDataTest {
     Set<Role> roles = EnumSet.allOf(Role.class);
     Map<String, String> keys = new HashMap<>(more);
     keys.put("troupe.node.port", Integer.toString(port));
+    keys.put("troupe.tls.local-nodes", data.resolve("local-nodes").toString());
     keys.put("troupe.directory.replicas", seeds.isEmpty() ? "1" : "3");
     Config config = Configuration.load(Optional.empty(), keys, ConfigFactory.empty());
     return NodeRuntime.start(new NodeOptions(roles, data, seeds, config));
@@ -105,7 +106,14 @@ final class ReleasedDataTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"1ef71b5/one", "1ef71b5/killed", "protocol-1/killed", "protocol-6/killed"})
+      strings = {
+        "1ef71b5/one",
+        "1ef71b5/killed",
+        "protocol-1/killed",
+        "protocol-6/killed",
+        "5c46062e/one",
+        "5c46062e/killed"
+      })
   void oneNodeHasAll(String archive) throws Exception {
     unpack(archive, dir);
 
@@ -173,7 +181,13 @@ final class ReleasedDataTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"1ef71b5/three", "protocol-1/three", "protocol-6/three", "protocol-11/three"})
+      strings = {
+        "1ef71b5/three",
+        "protocol-1/three",
+        "protocol-6/three",
+        "protocol-11/three",
+        "5c46062e/three"
+      })
   void threeNodesHaveAll(String archive) throws Exception {
     unpack(archive, dir);
     List<NodeRuntime> running = new ArrayList<>();
