@@ -5,7 +5,11 @@ import io.troupe.actors.errors.FsException;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.NavigableSet;
 import java.util.Objects;
+import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
@@ -13,30 +17,38 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes a file piece by piece, in order. While one is under way the next collects, and follows as
- * soon as that is done: small writes join, nothing waits for more to come, and after a crash the
- * file has a beginning of what was written. Thread-safe. After a failure all calls fail.
+ * Writes a file in pieces. Small writes are joined while a piece is in flight, and follow as soon
+ * as none is. Full pieces go at once, up to a window, so that one writer uses all OSDs of a stripe.
+ * Thread-safe. After a failure all calls fail.
  */
 final class FileOutput extends OutputStream {
   private static final int PIECE_BYTES = 1 << 20;
   private static final int FIRST_BYTES = 1 << 14;
 
+  /** A window for writes at offsets, which may complete in any order. */
+  static final int PIPELINED = 8;
+
+  /** A window for appends: their order is that of their completion. */
+  static final int SERIAL = 1;
+
   private final Function<ByteBuffer, CompletionStage<Done>> write;
+  private final int window;
   private ByteBuffer next = ByteBuffer.allocate(FIRST_BYTES);
 
-  /** What the last write has given back. */
-  private ByteBuffer spare = ByteBuffer.allocate(FIRST_BYTES);
+  /** The buffers of completed pieces. */
+  private final Deque<ByteBuffer> spare = new ArrayDeque<>();
 
-  private boolean writing;
+  /** Where in the stream the pieces in flight begin. */
+  private final NavigableSet<Long> inFlight = new TreeSet<>();
 
-  /** Bytes that callers have handed over, and those of them that are in the file. */
+  /** Bytes that callers have written. */
   private long taken;
 
-  private long done;
   private boolean closed;
   private @Nullable Throwable failure;
 
-  FileOutput(Function<ByteBuffer, CompletionStage<Done>> write) {
+  FileOutput(int window, Function<ByteBuffer, CompletionStage<Done>> write) {
+    this.window = window;
     this.write = write;
   }
 
@@ -79,16 +91,14 @@ final class FileOutput extends OutputStream {
     while (begin < end) {
       requireSound();
       if (!next.hasRemaining() && !grow(end - begin)) {
-        pauseWhile(() -> writing && !next.hasRemaining());
+        pauseWhile(() -> failure == null && !next.hasRemaining());
         continue;
       }
       int n = Math.min(end - begin, next.remaining());
       next.put(from, begin, n);
       begin += n;
       taken += n;
-      if (!writing) {
-        send();
-      }
+      sendIfDue();
     }
   }
 
@@ -117,34 +127,40 @@ final class FileOutput extends OutputStream {
     }
   }
 
-  private void send() {
+  private void sendIfDue() {
+    int allowed = next.position() == PIECE_BYTES ? window : 1;
+    if (failure != null || next.position() == 0 || inFlight.size() >= allowed) {
+      return;
+    }
     ByteBuffer piece = next.flip();
-    int length = piece.remaining();
-    next = spare;
-    writing = true;
+    long begin = taken - piece.remaining();
+    next = spare.isEmpty() ? ByteBuffer.allocate(FIRST_BYTES) : spare.pop();
+    inFlight.add(begin);
     var unused =
-        write.apply(piece).whenComplete((written, failed) -> written(piece, length, failed));
+        write.apply(piece).whenComplete((written, failed) -> written(piece, begin, failed));
   }
 
-  private synchronized void written(ByteBuffer piece, int length, @Nullable Throwable failed) {
-    writing = false;
-    if (failed != null) {
+  private synchronized void written(ByteBuffer piece, long begin, @Nullable Throwable failed) {
+    inFlight.remove(begin);
+    if (failed == null) {
+      spare.push(piece.clear());
+      sendIfDue();
+    } else if (failure == null) {
       failure = failed;
-    } else {
-      done += length;
-      spare = piece.clear();
-      if (next.position() > 0) {
-        send();
-      }
     }
     notifyAll();
+  }
+
+  /** The length of the beginning of the stream that is in the file. */
+  private long doneBytes() {
+    return inFlight.isEmpty() ? taken - next.position() : inFlight.first();
   }
 
   /** All that was written before is in the file. */
   @Override
   public synchronized void flush() throws IOException {
     long all = taken;
-    pauseWhile(() -> failure == null && done < all);
+    pauseWhile(() -> failure == null ? doneBytes() < all : !inFlight.isEmpty());
     requireSound();
   }
 

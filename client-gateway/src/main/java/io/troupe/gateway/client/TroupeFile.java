@@ -147,18 +147,20 @@ public final class TroupeFile implements AutoCloseable {
 
   /**
    * Writes from an offset on. Each piece is on its way when the call returns; a failure is told by
-   * the next call. All that was written is in the file after {@link OutputStream#flush} or close,
-   * and durable after {@link #flush} of this file, which closing the stream leaves open.
+   * the next call. Up to 8 MiB are in flight at a time, so after a failure or a crash the end of
+   * the file may have holes. All that was written is in the file after {@link OutputStream#flush}
+   * or close, and durable after {@link #flush} of this file, which closing the stream leaves open.
    */
   public OutputStream outputStream(long offset) {
     AtomicLong next = new AtomicLong(offset);
     return new FileOutput(
+        FileOutput.PIPELINED,
         piece -> write(piece, next.getAndAdd(piece.remaining())).thenApply(n -> Done.DONE));
   }
 
   /** The same behind the end of the file, as {@link #append(ByteBuffer)} does. */
   public OutputStream appendingStream() {
-    return new FileOutput(piece -> append(piece).thenApply(offset -> Done.DONE));
+    return new FileOutput(FileOutput.SERIAL, piece -> append(piece).thenApply(offset -> Done.DONE));
   }
 
   /**

@@ -4,16 +4,16 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /**
- * Writes a file from its beginning on, or behind its end. What was written is on its way when the
- * call returns; whoever asks this file system for the file waits for it.
+ * Writes a file from an offset on, or behind its end. What was written is on its way when the call
+ * returns; whoever asks this file system for the file waits for it.
  */
 final class ChannelOutput extends OutputStream {
   private final TroupeChannel channel;
   private final OutputStream out;
 
-  ChannelOutput(TroupeChannel channel, boolean append) {
+  ChannelOutput(TroupeChannel channel, OutputStream out) {
     this.channel = channel;
-    this.out = append ? channel.file().appendingStream() : channel.file().outputStream(0);
+    this.out = out;
   }
 
   @Override

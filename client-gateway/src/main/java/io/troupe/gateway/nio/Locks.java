@@ -176,6 +176,7 @@ final class Locks {
       return;
     }
     try {
+      lock.channel.path().fileSystem().settle(lock.channel.inode());
       Failures.value(
           fs.locks().unlock(lock.channel.inode(), PROCESS, lock.position(), lock.end()),
           lock.channel.path());

@@ -25,6 +25,10 @@ final class TroupeChannel extends FileChannel {
   private static final int PIECE_BYTES = 8 << 20;
 
   private static final int COPY_BYTES = 1 << 20;
+  private static final int CHUNK_BYTES = 64 << 10;
+
+  /** After so many bytes in sequence, further writes return before the OSDs have them. */
+  private static final int PIPELINE_AFTER_BYTES = 4 << 20;
 
   private final TroupePath path;
   private final TroupeFileSystem fs;
@@ -36,6 +40,14 @@ final class TroupeChannel extends FileChannel {
   private final Object turn = new Object();
 
   private long position;
+
+  /** The range of the latest run of adjacent writes at the position. */
+  private long runBegin;
+
+  private long runEnd;
+
+  /** Takes the writes of a long run. Set under {@link #turn}. */
+  private volatile @Nullable ChannelOutput pipeline;
 
   /** The last read found the end of the file. */
   private boolean ended;
@@ -155,8 +167,56 @@ final class TroupeChannel extends FileChannel {
     requireWritable();
     synchronized (turn) {
       int length = source.remaining();
-      position = writeAt(source, position);
+      if (position != runEnd) {
+        endPipeline();
+        runBegin = position;
+      }
+      if (mode.append() || mode.synced() || position - runBegin < PIPELINE_AFTER_BYTES) {
+        position = writeAt(source, position);
+      } else {
+        writePipelined(source);
+        position += length;
+      }
+      runEnd = position;
       return length;
+    }
+  }
+
+  private void writePipelined(ByteBuffer source) throws IOException {
+    ChannelOutput out = pipeline;
+    if (out == null) {
+      out = fs.output(this, file.outputStream(position));
+      pipeline = out;
+    }
+    if (source.hasArray()) {
+      out.write(source.array(), source.arrayOffset() + source.position(), source.remaining());
+      source.position(source.limit());
+      return;
+    }
+    byte[] chunk = new byte[Math.min(source.remaining(), CHUNK_BYTES)];
+    while (source.hasRemaining()) {
+      int length = Math.min(source.remaining(), chunk.length);
+      source.get(chunk, 0, length);
+      out.write(chunk, 0, length);
+    }
+  }
+
+  /** Waits for the pipelined writes, and throws if one has failed. */
+  private void endPipeline() throws IOException {
+    if (pipeline == null) {
+      return;
+    }
+    synchronized (turn) {
+      ChannelOutput out = pipeline;
+      if (out != null) {
+        try {
+          out.settle();
+        } finally {
+          pipeline = null;
+          runBegin = runEnd;
+          fs.written(out);
+        }
+      }
     }
   }
 
@@ -171,6 +231,8 @@ final class TroupeChannel extends FileChannel {
 
   /** Writes all of it; returns where that ends. */
   private long writeAt(ByteBuffer source, long offset) throws IOException {
+    endPipeline();
+    fs.settle(inode);
     long at = offset;
     int limit = source.limit();
     try {
@@ -249,6 +311,7 @@ final class TroupeChannel extends FileChannel {
   @Override
   public void force(boolean metadata) throws IOException {
     requireOpen();
+    endPipeline();
     fs.settle(inode);
     Failures.done(file.flush(), path);
   }
@@ -333,10 +396,14 @@ final class TroupeChannel extends FileChannel {
   @Override
   protected void implCloseChannel() throws IOException {
     try {
-      fs.locks().releaseAll(this);
+      endPipeline();
     } finally {
-      fs.closed(this);
-      Failures.close(file, path);
+      try {
+        fs.locks().releaseAll(this);
+      } finally {
+        fs.closed(this);
+        Failures.close(file, path);
+      }
     }
   }
 }

@@ -6,6 +6,7 @@ import io.troupe.gateway.fs.InodeFileSystem;
 import io.troupe.gateway.fs.OpenedFile;
 import java.io.Closeable;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.net.URI;
 import java.nio.file.ClosedFileSystemException;
 import java.nio.file.FileStore;
@@ -98,7 +99,13 @@ final class TroupeFileSystem extends FileSystem {
   }
 
   ChannelOutput output(TroupeChannel channel, boolean append) {
-    ChannelOutput output = new ChannelOutput(channel, append);
+    return output(
+        channel, append ? channel.file().appendingStream() : channel.file().outputStream(0));
+  }
+
+  /** Registers a stream, so that other users of the file wait for its writes. */
+  ChannelOutput output(TroupeChannel channel, OutputStream out) {
+    ChannelOutput output = new ChannelOutput(channel, out);
     outputs.compute(
         output.inode(),
         (inode, others) -> {

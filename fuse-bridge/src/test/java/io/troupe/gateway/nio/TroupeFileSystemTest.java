@@ -38,7 +38,9 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserDefinedFileAttributeView;
+import java.util.Arrays;
 import java.util.List;
+import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -68,6 +70,26 @@ final class TroupeFileSystemTest {
             assertThat(tested.openHandles()).isZero();
           }
         });
+  }
+
+  @Test
+  void pipelinedChannelWritesKeepTheirOrderWithOtherCalls() throws IOException {
+    byte[] expected = new byte[7 << 20];
+    new Random(1).nextBytes(expected);
+    try (var executor = Executors.newSingleThreadExecutor();
+        TroupeFileSystem volume = InMemory.open(MemoryFileSystem.on(executor), 022)) {
+      Path file = volume.getPath("/large");
+      try (FileChannel channel = FileChannel.open(file, CREATE, WRITE)) {
+        channel.write(ByteBuffer.wrap(expected, 0, 4 << 20));
+        channel.write(ByteBuffer.wrap(expected, 4 << 20, 1 << 20));
+        assertThat(Files.size(file)).isEqualTo(5 << 20);
+        channel.write(ByteBuffer.allocateDirect(2 << 20).put(expected, 5 << 20, 2 << 20).flip());
+        expected[expected.length - 1]++;
+        channel.write(ByteBuffer.wrap(expected, expected.length - 1, 1), expected.length - 1);
+      }
+
+      assertThat(Arrays.mismatch(Files.readAllBytes(file), expected)).isEqualTo(-1);
+    }
   }
 
   @Test
