@@ -48,6 +48,9 @@ import org.agrona.MutableDirectBuffer;
  * there writes the zeros that it carries. So does who gets them as a REWRITE, which has no room to
  * say so.
  *
+ * <p>A WRITE that asks for a sync has 2 in the place of the writer, and its REPLY has 1 there if
+ * the data is on stable storage. An OSD of release 0.2 ignores the request and replies with 0.
+ *
  * <p>A SHOW is a WRITE whose bytes are a capability. Guests alone send one, of which no cluster
  * with an OSD of an earlier version has any.
  *
@@ -100,6 +103,7 @@ record Frame(
   private static final int MAX_ERRNO = 4095;
   private static final int CHECKED = 108;
   private static final long PUNCHES = 1;
+  private static final long SYNCS = 2;
 
   private static final ByteOrder LE = ByteOrder.LITTLE_ENDIAN;
   private static final FileId NONE = new FileId(new VolumeId(new UUID(0, 0)), 0);
@@ -260,7 +264,7 @@ record Frame(
                 () ->
                     r.kind() == ObjectRequest.Kind.PUNCH
                         ? PUNCHES
-                        : r.referral().map(Referral::about).orElse(0L)),
+                        : r.syncs() ? SYNCS : r.referral().map(Referral::about).orElse(0L)),
         r.rewrite()
             .map(ObjectRequest.Rewrite::applied)
             .orElseGet(() -> r.referral().map(Referral::code).orElse(0L)));
@@ -324,7 +328,8 @@ record Frame(
         kind == Kind.REWRITE
             ? Optional.of(new ObjectRequest.Rewrite(rank, end < 0 ? ~end : end, end < 0))
             : Optional.empty(),
-        kind == Kind.READ ? Referral.of(rank, end) : Optional.empty());
+        kind == Kind.READ ? Referral.of(rank, end) : Optional.empty(),
+        kind == Kind.WRITE && end == SYNCS);
   }
 
   private ObjectRequest.Kind requestKind() {

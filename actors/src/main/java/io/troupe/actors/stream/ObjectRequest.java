@@ -15,6 +15,7 @@ import java.util.Optional;
  * @param set of OSDs whose content is meant; 0 for that of the OSD alone
  * @param rewrite present for a write that was acknowledged before, and may be lost since
  * @param referral present for a read of a set's content by who can fetch it from any member
+ * @param syncs asks the OSD to sync a plain write before it replies; see {@link Transfer#isSynced}
  */
 public record ObjectRequest(
     Kind kind,
@@ -27,7 +28,8 @@ public record ObjectRequest(
     Optional<Append> append,
     int set,
     Optional<Rewrite> rewrite,
-    Optional<Referral> referral) {
+    Optional<Referral> referral,
+    boolean syncs) {
   /** From this view on a write is a copy that another OSD sends. */
   public static final int COPIES = 1 << 30;
 
@@ -66,6 +68,51 @@ public record ObjectRequest(
    * @param appended its place was chosen by the OSD
    */
   public record Rewrite(long applied, long order, boolean appended) {}
+
+  /** Without a sync. */
+  public ObjectRequest(
+      Kind kind,
+      FileId file,
+      long object,
+      int offsetInObject,
+      int lengthBytes,
+      int truncateEpoch,
+      int viewVersion,
+      Optional<Append> append,
+      int set,
+      Optional<Rewrite> rewrite,
+      Optional<Referral> referral) {
+    this(
+        kind,
+        file,
+        object,
+        offsetInObject,
+        lengthBytes,
+        truncateEpoch,
+        viewVersion,
+        append,
+        set,
+        rewrite,
+        referral,
+        false);
+  }
+
+  /** The same request, with or without a sync. */
+  public ObjectRequest withSync(boolean sync) {
+    return new ObjectRequest(
+        kind,
+        file,
+        object,
+        offsetInObject,
+        lengthBytes,
+        truncateEpoch,
+        viewVersion,
+        append,
+        set,
+        rewrite,
+        referral,
+        sync);
+  }
 
   /** Without a referral. */
   public ObjectRequest(
@@ -158,7 +205,8 @@ public record ObjectRequest(
         append,
         ofSet,
         rewrite,
-        referral);
+        referral,
+        syncs);
   }
 
   /** The same by who can be referred to another OSD, or cannot. */
@@ -174,7 +222,8 @@ public record ObjectRequest(
         append,
         set,
         rewrite,
-        by);
+        by,
+        syncs);
   }
 
   /** An ordinary read or write. */

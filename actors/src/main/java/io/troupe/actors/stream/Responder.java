@@ -54,6 +54,11 @@ public interface Responder {
     appended(end, incarnation);
   }
 
+  /** Success of a write that {@linkplain ObjectRequest#syncs asked for a sync} and got it. */
+  default void synced(long incarnation, long rank) {
+    appended(Transfer.SYNCED, incarnation, rank);
+  }
+
   void failed(Errno errno, String detail);
 
   /** Who asks, where that is not trusted as a node is. */

@@ -13,6 +13,14 @@ package io.troupe.actors.stream;
  *     OSD takes no rewrites
  */
 public record Transfer(int bytes, long incarnation, long end, long rank) {
+  /** The {@code end} of a write that the OSD has synced on request. */
+  static final long SYNCED = 1;
+
+  /** Whether the OSD has done the sync that the request asked for. Release 0.2 ignores it. */
+  public boolean isSynced(ObjectRequest request) {
+    return request.syncs() && end == SYNCED;
+  }
+
   /** By an OSD that takes no rewrites. */
   public Transfer(int bytes, long incarnation, long end) {
     this(bytes, incarnation, end, 0);

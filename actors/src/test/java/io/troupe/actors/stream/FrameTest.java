@@ -138,6 +138,16 @@ final class FrameTest {
         .isEqualTo(ObjectRequest.Kind.WRITE);
   }
 
+  @Test
+  void aWriteThatAsksForASyncIsAnOrdinaryWriteFrame() {
+    ObjectRequest write =
+        new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 3, 100, 50, 4, 5).withSync(true).of(2);
+    Frame f = Frame.request(1, 2, write, 3, MemorySegment.ofArray(new byte[50]));
+
+    assertThat(f.kind()).isEqualTo(Frame.Kind.WRITE);
+    assertThat(Frame.decode(encoded(f, 0), 0, Frame.BYTES).toRequest().syncs()).isTrue();
+  }
+
   private static UnsafeBuffer encoded(Frame f, int at) {
     UnsafeBuffer whole = new UnsafeBuffer(new byte[at + Frame.BYTES]);
     f.encode(new UnsafeBuffer(whole, at, Frame.BYTES));

@@ -233,6 +233,7 @@ final class ReplicaCore {
           t.refuse(Errno.EAGAIN, "the content has moved to another OSD");
       case ReplicaRequest.Transfer t when isGone() -> passOnWhenKept(t);
       case ReplicaRequest.Transfer t when isRead(t.task()) -> read(t.task());
+      case ReplicaRequest.Transfer t when t.task().request().syncs() -> writeAndSync(t.task());
       case ReplicaRequest.Transfer t -> {
         writes.write(t.task(), commits.areFull());
         commits.written();
@@ -277,6 +278,12 @@ final class ReplicaCore {
       }
       case ReplicaRequest.FindExtents f -> f.answer().accept(extents(f.fromObject()));
     }
+  }
+
+  private void writeAndSync(ObjectTask task) {
+    SyncedWrite reply = new SyncedWrite(task.answer());
+    writes.write(new ObjectTask(task.request(), task.payload(), reply), commits.areFull());
+    reply.sync().ifPresent(commits::sync);
   }
 
   private void passOn(ReplicaRequest request) {
