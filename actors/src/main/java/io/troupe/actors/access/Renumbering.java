@@ -112,6 +112,7 @@ public record Renumbering(IdMap uids, IdMap gids, int otherGroup) {
   }
 
   private FileDescription out(FileDescription d) {
-    return new FileDescription(out(d.attributes()), d.xlocs(), d.pendingCut(), d.newFileReplicas());
+    return new FileDescription(
+        out(d.attributes()), d.xlocs(), d.pendingCut(), d.newFileReplicas(), d.hasOneOpener());
   }
 }

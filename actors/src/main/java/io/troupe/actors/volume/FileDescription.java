@@ -12,16 +12,32 @@ import java.util.Optional;
  * @param pendingCut where the OSDs have to cut, as long as some may still hold what lies behind
  * @param newFileReplicas of a directory: on how many OSDs files are kept that are made in it; 0: as
  *     the volume has it
+ * @param hasOneOpener exactly one session has the file open; set only in the answer to a holder's
+ *     {@link VolumeCommand.Describe}
  */
 public record FileDescription(
     Attributes attributes,
     Optional<XLocSet> xlocs,
     Optional<PendingCut> pendingCut,
-    @Added int newFileReplicas) {
+    @Added int newFileReplicas,
+    @Added boolean hasOneOpener) {
+  /** Without information on opens. */
+  public FileDescription(
+      Attributes attributes,
+      Optional<XLocSet> xlocs,
+      Optional<PendingCut> pendingCut,
+      int newFileReplicas) {
+    this(attributes, xlocs, pendingCut, newFileReplicas, false);
+  }
+
   /** Of anything but a directory, or of one that leaves that to the volume. */
   public FileDescription(
       Attributes attributes, Optional<XLocSet> xlocs, Optional<PendingCut> pendingCut) {
     this(attributes, xlocs, pendingCut, 0);
+  }
+
+  public FileDescription withOneOpener(boolean isOne) {
+    return new FileDescription(attributes, xlocs, pendingCut, newFileReplicas, isOne);
   }
 
   public boolean truncatePending() {

@@ -34,7 +34,20 @@ final class Backlog {
   /**
    * @param opens by inode the number of the change that makes it
    */
-  record Batch(long first, List<Deferred> changes, Map<Long, Long> opens) {}
+  record Batch(long first, List<Deferred> changes, Map<Long, Long> opens) {
+    /** The files that the batch creates or gives a size. */
+    List<Long> writtenFiles() {
+      List<Long> inodes = new ArrayList<>();
+      for (Deferred change : changes) {
+        if (change instanceof Deferred.Make made && made.xlocs().isPresent()) {
+          inodes.add(made.inode());
+        } else if (change instanceof Deferred.ReportSize report) {
+          inodes.add(report.inode());
+        }
+      }
+      return inodes;
+    }
+  }
 
   /**
    * What follows from an answer.
@@ -111,6 +124,11 @@ final class Backlog {
   /** Those that are open, and not counted. */
   Set<Long> uncounted() {
     return Set.copyOf(open.keySet());
+  }
+
+  /** Whether the file is open and its create has not been part of a batch yet. */
+  boolean isUnsent(long inode) {
+    return open.containsKey(inode) && !sent.contains(inode);
   }
 
   /** The first open of a file ends; false where the MRC has to be told now. */

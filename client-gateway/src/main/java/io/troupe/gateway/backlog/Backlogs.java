@@ -294,6 +294,11 @@ public final class Backlogs {
     return courier(PartitionId.numberOf(inode)).filter(c -> c.closes(inode)).isPresent();
   }
 
+  /** Whether the create of an open file is still to be sent to the MRC. */
+  public boolean isUnsent(long inode) {
+    return courier(PartitionId.numberOf(inode)).filter(c -> c.isUnsent(inode)).isPresent();
+  }
+
   /** What a sync comes to: once it tells that something was not carried out as it was answered. */
   public Result<Done> synced(Result<Done> result) {
     deferring.ifPresent(d -> d.pace().synced());

@@ -135,6 +135,10 @@ final class Courier {
     return backlog.closes(inode);
   }
 
+  synchronized boolean isUnsent(long inode) {
+    return backlog.isUnsent(inode);
+  }
+
   synchronized Set<Long> uncounted() {
     return backlog.uncounted();
   }
@@ -165,6 +169,23 @@ final class Courier {
       return;
     }
     Backlog.Batch batch = next.get();
+    // No client may see a name or a size whose data is only in this mount's journal.
+    var unused =
+        around
+            .opens()
+            .get()
+            .dataSent(batch.writtenFiles())
+            .thenAccept(
+                sent -> {
+                  if (sent instanceof Result.Failed<Done> f) {
+                    answered(batch, Map.of(), f.as());
+                  } else {
+                    send(batch);
+                  }
+                });
+  }
+
+  private void send(Backlog.Batch batch) {
     NewOpens opens = around.opens().get();
     opens.tellCloses(partition);
     Map<Long, Consumer<Boolean>> counting = new HashMap<>();

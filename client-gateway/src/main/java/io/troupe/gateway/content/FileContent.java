@@ -534,6 +534,21 @@ public record FileContent(
    * @param end a cut that is pending has to be finished where it cuts before that
    */
   private CompletionStage<Result<Done>> learn(OpenInode open, long end) {
+    return describe(open, end).thenApply(result -> result.map(d -> Done.DONE));
+  }
+
+  /**
+   * Asks the MRC in the background, at most once a second. The answer tells whether the file has
+   * moved, and whether other clients have it open.
+   */
+  void refresh(OpenInode open) {
+    if (open.lastRefresh().isDue(now())) {
+      var unused = learn(open, 0);
+    }
+  }
+
+  /** Like {@link #learn}, and returns the answer. */
+  CompletionStage<Result<FileDescription>> describe(OpenInode open, long end) {
     long inode = open.file().inode();
     long asked = now();
     CompletionStage<Result<FileDescription>> s =
@@ -550,7 +565,7 @@ public record FileContent(
                     d -> {
                       open.content().described(d);
                       open.lastLook().seen(asked);
-                      return Done.DONE;
+                      return d;
                     }));
   }
 

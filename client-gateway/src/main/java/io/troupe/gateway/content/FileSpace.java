@@ -24,6 +24,9 @@ public record FileSpace(ClusterPort cluster, Mrc mrc) {
   /** A listing asks for each of its files: some hundred objects of each OSD at a time. */
   private static final int PARTS_PER_STAT = 4;
 
+  /** What a fast disk takes between a few heartbeats. */
+  private static final long AMPLE_BYTES = 1L << 30;
+
   /** Whether its OSDs have that much free, by what the DIR has heard of them last. */
   public boolean hasRoom(OpenInode open, long bytes) {
     List<OsdId> osds = open.content().target().xlocs().first().osds();
@@ -31,6 +34,15 @@ public record FileSpace(ClusterPort cluster, Mrc mrc) {
     return osds.stream()
         .flatMap(osd -> cluster.nodeOf(osd).flatMap(cluster.view()::service).stream())
         .allMatch(osd -> osd.record().freeBytes() >= each);
+  }
+
+  /** False if an OSD is known to be offline, or could fill up before the DIR hears of it. */
+  public boolean hasAmpleSpace(OsdId osd) {
+    return cluster
+        .nodeOf(osd)
+        .flatMap(cluster.view()::service)
+        .filter(service -> !service.online() || service.record().freeBytes() < AMPLE_BYTES)
+        .isEmpty();
   }
 
   /** The next content, or the next hole, at or behind an offset; ENXIO behind the end. */

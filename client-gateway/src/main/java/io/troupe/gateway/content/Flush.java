@@ -103,6 +103,9 @@ public final class Flush {
   }
 
   public CompletionStage<Result<Done>> of(OpenInode open, Flushing how) {
+    if (how.isDurable()) {
+      open.sender().ifPresent(WriteSender::attachSync);
+    }
     CompletableFuture<Result<Done>> done = new CompletableFuture<>();
     carryOut(open, open.flushes().flush(how, done::complete));
     return done;
@@ -110,14 +113,35 @@ public final class Flush {
 
   /** Others see how far this client has written, whatever is being flushed. */
   public CompletionStage<Result<Done>> publish(OpenInode open) {
-    return told(open, open.content().unreported(), false);
+    return open.afterDrain(Drain.SYNC, () -> told(open, open.content().toPublish(), false));
   }
 
   /** The same, for a recall; nothing is left to be told then of what was written before. */
   public CompletionStage<Result<Done>> handBack(OpenInode open) {
+    return open.drain(Drain.RECALL).thenCompose(drained -> handBackSize(open));
+  }
+
+  private CompletionStage<Result<Done>> handBackSize(OpenInode open) {
     long writes = open.content().writesDone();
-    return told(open, open.content().toHandBack(), true)
-        .thenApply(r -> r.map(done -> open.content().handedBack(writes)));
+    Optional<KnownContent.Report> report = open.content().toHandBack();
+    long reportedBytes = report.map(KnownContent.Report::sizeBytes).orElse(0L);
+    return told(open, report, true)
+        .thenApply(r -> r.map(done -> open.content().handedBack(writes, reportedBytes)));
+  }
+
+  /**
+   * What a close waits for. A small new file whose writes are all in the journal only has its size
+   * put into the backlog; {@link #afterClose} does the rest.
+   */
+  public CompletionStage<Result<Done>> close(OpenInode open) {
+    boolean isInBackground =
+        mrc.syncsLater() && open.sender().filter(WriteSender::closesInBackground).isPresent();
+    return of(open, isInBackground ? Flushing.REPORT : Flushing.CLOSE);
+  }
+
+  /** Finishes a close in the background, without hurrying the buffered writes. */
+  public CompletionStage<Result<Done>> afterClose(OpenInode open) {
+    return open.afterDrain(Drain.BACKGROUND, () -> of(open, Flushing.CLOSE));
   }
 
   private CompletionStage<Result<Done>> told(
@@ -154,9 +178,11 @@ public final class Flush {
     FlushCore core = open.flushes();
     for (FlushStep step : steps) {
       switch (step) {
+        case FlushStep.AwaitBufferedWrites w ->
+            ask(() -> open.drain(Drain.SYNC), answer -> carryOut(open, core.drained(answer)));
         case FlushStep.Sync(OsdId osd, boolean soon) ->
             ask(
-                () -> sync(open, osd, soon),
+                () -> syncJournaled(open, osd, soon),
                 answer -> {
                   carryOut(open, core.synced(osd, answer));
                   if (answer instanceof Result.Ok<Synced>(Synced s) && !isAt(open, osd)) {
@@ -189,8 +215,7 @@ public final class Flush {
   }
 
   /** There is always an answer: who waits for this flush, and those behind it, need one. */
-  private static <T> void ask(
-      Supplier<CompletionStage<Result<T>>> question, Consumer<Result<T>> answer) {
+  static <T> void ask(Supplier<CompletionStage<Result<T>>> question, Consumer<Result<T>> answer) {
     CompletionStage<Result<T>> asked;
     try {
       asked = question.get();
@@ -226,6 +251,18 @@ public final class Flush {
 
   private static boolean isAt(OpenInode open, OsdId osd) {
     return open.content().target().xlocs().has(osd);
+  }
+
+  private CompletionStage<Result<Synced>> syncJournaled(OpenInode open, OsdId osd, boolean soon) {
+    Optional<Runnable> freeJournal = open.sender().map(sender -> sender.syncBegins(osd));
+    return sync(open, osd, soon)
+        .thenApply(
+            answer -> {
+              if (answer instanceof Result.Ok<Synced>) {
+                freeJournal.ifPresent(Runnable::run);
+              }
+              return answer;
+            });
   }
 
   /** One that does not answer may have left the file to another one. */

@@ -97,6 +97,8 @@ final class FlushCore {
   /** The MRC is asked what it has on its disk, and may have to be told again then. */
   private boolean asksMrc;
 
+  private boolean isDraining;
+  private boolean reportsAfterDrain;
   private Result<Done> outcome = OK;
   private int unanswered;
 
@@ -123,6 +125,9 @@ final class FlushCore {
     this.syncsLater = syncsLater;
     this.aloneSince = aloneSince;
     this.rules = rules;
+    if (content.sizeBytes() == 0) { // no other client has left data to sync, but no size is durable
+      lastSync = new SyncPoint(aloneSince.getAsLong(), content.truncateEpoch(), -1);
+    }
   }
 
   synchronized boolean isIdle() {
@@ -177,7 +182,7 @@ final class FlushCore {
           return;
         }
         case Turn.Flush f -> {
-          ask(f.how(), steps);
+          start(f.how(), steps);
           if (unanswered > 0 || goesOn(f, steps)) {
             return;
           }
@@ -186,16 +191,41 @@ final class FlushCore {
     }
   }
 
-  private void ask(Flushing how, List<FlushStep> steps) {
+  /** The MRC need not wait for buffered writes that do not hold its report back. */
+  private void start(Flushing how, List<FlushStep> steps) {
+    isDraining = how.syncsBytes() && content.hasBufferedWrites();
+    reportsAfterDrain = isDraining && !(how.isDurable() && content.isSizeReportable());
+    if (!reportsAfterDrain) {
+      markSyncPoint(how);
+    }
+    if (isDraining) {
+      ask(new FlushStep.AwaitBufferedWrites(), steps);
+    } else {
+      askOsds(how, steps);
+    }
+    if (!reportsAfterDrain) {
+      askMrc(how, steps);
+    }
+  }
+
+  private void markSyncPoint(Flushing how) {
+    if (how.isDurable()) {
+      thisSync =
+          new SyncPoint(aloneSince.getAsLong(), content.truncateEpoch(), content.reportableBytes());
+    }
+  }
+
+  private void askOsds(Flushing how, List<FlushStep> steps) {
     if (how.syncsBytes()) {
       boolean soon = !how.isDurable() && syncsLater.getAsBoolean();
       content.takeUnsynced().forEach((osd, mine) -> ask(osd, Optional.of(mine), soon, steps));
     }
     if (how.isDurable()) {
-      thisSync =
-          new SyncPoint(aloneSince.getAsLong(), content.truncateEpoch(), content.sizeBytes());
       askOthers(steps);
     }
+  }
+
+  private void askMrc(Flushing how, List<FlushStep> steps) {
     if (how == Flushing.DATASYNC && isSizeDurable()) {
       return; // the next periodic report carries the modification time
     }
@@ -245,6 +275,22 @@ final class FlushCore {
   }
 
   // ---- answers
+
+  /** The writes that were buffered when the flush began are at their OSDs, or are lost. */
+  synchronized List<FlushStep> drained(Result<Done> answer) {
+    isDraining = false;
+    List<FlushStep> steps = new ArrayList<>(3);
+    if (answer instanceof Result.Ok<Done> && turns.getFirst() instanceof Turn.Flush f) {
+      if (reportsAfterDrain) {
+        markSyncPoint(f.how());
+      }
+      askOsds(f.how(), steps);
+      if (reportsAfterDrain) {
+        askMrc(f.how(), steps);
+      }
+    }
+    return answered(answer, steps);
+  }
 
   /** Of an OSD. */
   synchronized List<FlushStep> synced(OsdId osd, Result<Synced> answer) {
@@ -339,6 +385,7 @@ final class FlushCore {
     if (!(turns.peek() instanceof Turn.Flush)
         || report != null
         || asksMrc
+        || isDraining
         || !content.hasReport()) {
       return List.of();
     }

@@ -7,6 +7,9 @@ import java.util.function.Consumer;
 
 /** What a {@link FlushCore} wants done, in this order, when it has returned. */
 sealed interface FlushStep {
+  /** Waits for the buffered writes; {@link FlushCore#drained} follows. */
+  record AwaitBufferedWrites() implements FlushStep {}
+
   /**
    * Asks an OSD; {@link FlushCore#synced} follows.
    *

@@ -1,8 +1,10 @@
 package io.troupe.gateway.content;
 
-import io.troupe.actors.stream.BufferPool;
-import io.troupe.actors.stream.StreamBuffer;
 import io.troupe.gateway.io.Timer;
+import io.troupe.gateway.journal.JournalEntry;
+import io.troupe.gateway.journal.JournalFile;
+import io.troupe.gateway.journal.VolatileJournalFile;
+import io.troupe.gateway.journal.WriteJournal;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -10,16 +12,15 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Room for copies of what a client has written and no sync has covered, outside of the heap. Who
- * finds it full waits until a sync has made room; where none does for long, he goes on and keeps
- * nothing. Thread-safe.
+ * Limits the journal space of a client's unsynced writes, over all its volumes. A write that finds
+ * the limit reached waits until a sync has made room; if none does for a long time, the write
+ * proceeds without a copy. Thread-safe.
  */
 public final class KeptMemory {
-  private static final int PAGE = 4096;
-
   /** What is sent while others are let in; large writes may come beside that. */
   private static final long MORE_BYTES = 16L << 20;
 
@@ -28,15 +29,12 @@ public final class KeptMemory {
   private final long limitBytes;
   private final Duration patience;
   private final Timer timer;
-  private final BufferPool pool;
+  private final WriteJournal inMemory;
   private volatile long usedBytes;
   private volatile boolean isWaitedFor;
 
   /** Somebody has waited in vain, and no room was made since. */
   private volatile boolean isStuck;
-
-  /** Since {@link #trim} was called. */
-  private volatile boolean wasUsed;
 
   private volatile boolean closed;
 
@@ -56,16 +54,12 @@ public final class KeptMemory {
     this.limitBytes = limitBytes;
     this.patience = patience;
     this.timer = timer;
-    this.pool = new BufferPool(2 * limitBytes + MORE_BYTES);
+    this.inMemory = new WriteJournal(new VolatileJournalFile(), journalBytes(limitBytes));
   }
 
   /** A sync is to make room, before anybody has to wait for it if possible. */
   public boolean isHalfFull() {
     return usedBytes > limitBytes / 2 || isWaitedFor;
-  }
-
-  private static int pages(long bytes) {
-    return (int) ((bytes + PAGE - 1) / PAGE * PAGE);
   }
 
   Duration patience() {
@@ -126,66 +120,85 @@ public final class KeptMemory {
     }
   }
 
-  /** A copy of those bytes; empty where there is no room for it. */
-  Optional<Copy> copy(MemorySegment bytes) {
+  /** A journal in that file that is large enough for this limit; empty if the limit is 0. */
+  Optional<WriteJournal> journalIn(Supplier<Optional<JournalFile>> file) {
+    return limitBytes == 0
+        ? Optional.empty()
+        : file.get().map(f -> new WriteJournal(f, journalBytes(limitBytes)));
+  }
+
+  private static long journalBytes(long limitBytes) {
+    return 2 * limitBytes + MORE_BYTES;
+  }
+
+  /** An empty entry in that journal; empty if the journal is full. */
+  Optional<Copy> allocate(WriteJournal journal, int capacityBytes) {
+    return journal.allocate(capacityBytes).map(this::adopt);
+  }
+
+  /** Counts an entry against the limit until the copy is closed. */
+  Copy adopt(JournalEntry entry) {
+    used(entry.capacityBytes());
+    return new Copy(entry);
+  }
+
+  /**
+   * Copies the data of a write; empty if there is no room.
+   *
+   * @param preferred the journal of a mount; without it, or if it is full, the copy ends with the
+   *     process
+   * @param bytes empty for a punched hole
+   */
+  Optional<Copy> copy(Optional<WriteJournal> preferred, MemorySegment bytes) {
     if (limitBytes == 0) {
       return Optional.empty();
     }
-    Optional<StreamBuffer> buffer;
+    int length = (int) bytes.byteSize();
+    Optional<Copy> copy =
+        preferred.flatMap(j -> allocate(j, length)).or(() -> allocate(inMemory, length));
     try {
-      buffer = pool.take((int) bytes.byteSize());
-    } catch (OutOfMemoryError e) { // the JVM has a bound for memory outside of its heap
+      copy.ifPresent(c -> c.entry().append(bytes));
+      return copy;
+    } catch (WrongThreadException | IllegalStateException e) { // confined, or closed by its owner
+      copy.ifPresent(Copy::close);
       return Optional.empty();
     }
-    if (buffer.isEmpty()) {
-      return Optional.empty();
-    }
-    try {
-      buffer.get().segment().copyFrom(bytes);
-    } catch (WrongThreadException | IllegalStateException e) { // its caller's, or closed by him
-      buffer.get().close();
-      return Optional.empty();
-    }
-    wasUsed = true;
-    used(pages(bytes.byteSize()));
-    return buffer.map(Copy::new);
-  }
-
-  /** The same of zeros, which take no room. */
-  Optional<Copy> zeros(long length) {
-    return limitBytes == 0 ? Optional.empty() : Optional.of(new Copy(Zeros.of(length)));
   }
 
   private synchronized void used(int bytes) {
     usedBytes += bytes;
   }
 
-  /** To be closed once, by whoever has it last. */
+  /** A journal entry that counts against the limit. Its last owner closes it, once. */
   final class Copy implements AutoCloseable {
-    private final MemorySegment bytes;
-    private final @Nullable StreamBuffer buffer;
+    private final JournalEntry entry;
 
-    private Copy(StreamBuffer buffer) {
-      this.bytes = buffer.segment();
-      this.buffer = buffer;
+    private Copy(JournalEntry entry) {
+      this.entry = entry;
     }
 
-    private Copy(MemorySegment zeros) {
-      this.bytes = zeros;
-      this.buffer = null;
+    JournalEntry entry() {
+      return entry;
     }
 
-    MemorySegment bytes() {
-      return bytes;
+    /** See {@link JournalEntry#shrink}. */
+    void shrink() {
+      int before = entry.capacityBytes();
+      entry.shrink();
+      if (entry.capacityBytes() < before) {
+        freed(before - entry.capacityBytes());
+      }
+    }
+
+    /** See {@link JournalEntry#split}. */
+    Copy split() {
+      return new Copy(entry.split());
     }
 
     @Override
     public void close() {
-      if (buffer != null) {
-        int size = pages(bytes.byteSize());
-        buffer.close();
-        freed(size);
-      }
+      entry.free();
+      freed(entry.capacityBytes());
     }
   }
 
@@ -234,14 +247,8 @@ public final class KeptMemory {
     left.forEach(KeptMemory::run);
   }
 
-  /**
-   * Lets go of what a burst has left behind; to be called now and then. While somebody writes it
-   * stays: the system gets it back with the next garbage collection only, and would run out of it.
-   */
+  /** See {@link WriteJournal#trim}; to be called periodically. */
   public void trim() {
-    if (!wasUsed) {
-      pool.trim();
-    }
-    wasUsed = false;
+    inMemory.trim();
   }
 }

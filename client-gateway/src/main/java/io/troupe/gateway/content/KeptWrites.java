@@ -4,6 +4,8 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.Transfer;
 import io.troupe.gateway.io.StripedIo;
+import io.troupe.gateway.journal.JournalEntry;
+import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -31,6 +33,7 @@ final class KeptWrites {
     private final KeptMemory.Copy copy;
     private final StripedIo.Parts attempt;
     private final long order;
+    private final boolean appended;
 
     // Under the lock of all.
     private long incarnation;
@@ -44,24 +47,27 @@ final class KeptWrites {
         ObjectRequest request,
         KeptMemory.Copy copy,
         StripedIo.Parts attempt,
-        Transfer t,
+        long incarnation,
+        ObjectRequest.Rewrite ranks,
         long number) {
       this.osd = osd;
       this.request = request;
       this.copy = copy;
       this.attempt = attempt;
-      this.order = t.rank();
-      this.incarnation = t.incarnation();
-      this.applied = t.rank();
+      this.order = ranks.order();
+      this.appended = ranks.appended();
+      this.incarnation = incarnation;
+      this.applied = ranks.applied();
       this.number = number;
     }
 
-    KeptMemory.Copy copy() {
-      return copy;
+    MemorySegment bytes() {
+      return request.kind() == ObjectRequest.Kind.PUNCH
+          ? Zeros.of(request.lengthBytes())
+          : copy.entry().data();
     }
 
     private ObjectRequest again() {
-      boolean appended = request.append().isPresent();
       return request.again(new ObjectRequest.Rewrite(applied, order, appended));
     }
   }
@@ -195,12 +201,22 @@ final class KeptWrites {
     if (closed || t.rank() == 0) {
       return false;
     }
+    copy.entry().setRequest(osd, request);
+    copy.entry().acknowledged(t.incarnation(), t.rank(), t.rank());
+    addAcknowledged(request, copy, attempt);
+    return true;
+  }
+
+  /** Keeps a write whose journal entry has its OSD and ranks, perhaps from a dead process. */
+  synchronized void addAcknowledged(
+      ObjectRequest request, KeptMemory.Copy copy, StripedIo.Parts attempt) {
+    JournalEntry entry = copy.entry();
+    OsdId osd = entry.osd();
     lanes
         .computeIfAbsent(osd, o -> new Lane())
-        .add(new Write(osd, request, copy, attempt, t, ++last));
+        .add(new Write(osd, request, copy, attempt, entry.incarnation(), entry.ranks(), ++last));
     bytes += request.lengthBytes();
     isEmpty = false;
-    return true;
   }
 
   /** Whether an OSD that answers as that incarnation has lost some of it, or may have. */
@@ -294,6 +310,7 @@ final class KeptWrites {
         () -> {
           w.incarnation = t.incarnation();
           w.applied = t.rank();
+          w.copy.entry().acknowledged(t.incarnation(), t.rank(), w.order);
           w.number = ++last;
           rewritten++;
           Lane lane = lanes.get(w.osd);

@@ -78,6 +78,15 @@ public final class KnownContent {
   /** Where the furthest of those under way ends. */
   private long writingTo;
 
+  /** There are buffered writes that no OSD has acknowledged. */
+  private volatile boolean hasBufferedWrites;
+
+  /** While there are, reports go no further than this, so that the MRC has no size without data. */
+  private long reportLimitBytes = Long.MAX_VALUE;
+
+  /** The largest size that the MRC has shown in this truncate epoch. */
+  private long confirmedBytes;
+
   private int truncatesUnderWay;
   private int losses;
 
@@ -93,6 +102,7 @@ public final class KnownContent {
                     new IllegalArgumentException(
                         "inode " + d.attributes().inode() + " is no regular file"));
     this.sizeBytes = d.attributes().sizeBytes();
+    this.confirmedBytes = sizeBytes;
     this.truncateEpoch = d.attributes().truncateEpoch();
     this.cutEpoch = d.truncatePending() ? truncateEpoch - 1 : truncateEpoch;
     this.certainBytes = certain(d);
@@ -144,6 +154,77 @@ public final class KnownContent {
   public synchronized void mayHaveMoved() {
     mayHaveMoved = true;
     target = newTarget();
+  }
+
+  /** Whether {@link #mayHaveMoved} was called after the last description by the MRC. */
+  boolean needsDescription() {
+    return mayHaveMoved;
+  }
+
+  // ---- buffered writes
+
+  /**
+   * Counts a write that returns before its OSDs have it.
+   *
+   * @return its modification time; empty if it must not overtake a truncate or a synchronous write
+   */
+  synchronized Optional<FileTime> writeBuffered(Target to, long endOffset, FileTime now) {
+    if (truncatesUnderWay > 0
+        || writesUnderWay > 0
+        || !target.ready()
+        || to.epoch() != truncateEpoch) {
+      return Optional.empty();
+    }
+    buffer(endOffset);
+    mtime = behindChanges(now);
+    mtimeUnreported = true;
+    return Optional.of(mtime);
+  }
+
+  /** Counts the buffered writes of a dead process. */
+  synchronized void writesRecovered(int epoch, long endOffset, FileTime time) {
+    if (epoch == truncateEpoch && endOffset > sizeBytes && time.compareTo(mtime) > 0) {
+      mtime = time;
+    }
+    buffer(epoch == truncateEpoch ? endOffset : 0);
+  }
+
+  private void buffer(long endOffset) {
+    if (!hasBufferedWrites) {
+      hasBufferedWrites = true;
+      reportLimitBytes = sizeBytes;
+    }
+    if (endOffset > sizeBytes) {
+      sizeBytes = endOffset;
+      sizeUnreported = true;
+    }
+    writesDone++;
+  }
+
+  public boolean hasBufferedWrites() {
+    return hasBufferedWrites;
+  }
+
+  /** The OSDs have all writes that were made while the file had at most that size. */
+  synchronized void bufferedFrom(long limitBytes) {
+    reportLimitBytes = limitBytes;
+  }
+
+  synchronized void bufferDrained() {
+    hasBufferedWrites = false;
+    reportLimitBytes = Long.MAX_VALUE;
+  }
+
+  /** Buffered writes are lost: the file does not grow by them. */
+  synchronized void bufferDiscarded(int epoch, long sizeBeforeBytes) {
+    if (epoch == truncateEpoch) {
+      sizeBytes = Math.max(confirmedBytes, Math.min(sizeBytes, sizeBeforeBytes));
+    }
+  }
+
+  /** The size that the MRC may learn now. */
+  synchronized long reportableBytes() {
+    return Math.min(sizeBytes, Math.max(confirmedBytes, reportLimitBytes));
   }
 
   // ---- writes
@@ -283,6 +364,7 @@ public final class KnownContent {
       truncateEpoch = a.truncateEpoch();
       certainBytes = 0; // until the MRC tells more than attributes
       sizeBytes = a.sizeBytes();
+      confirmedBytes = sizeBytes;
       mtime = a.mtime();
       sizeUnreported = false;
       mtimeUnreported = false;
@@ -293,8 +375,9 @@ public final class KnownContent {
   /** Takes over how far the file reaches, where the MRC knows better. */
   synchronized void reaches(Attributes a) {
     truncated(a);
-    if (a.truncateEpoch() == truncateEpoch && a.sizeBytes() > sizeBytes) {
-      sizeBytes = a.sizeBytes();
+    if (a.truncateEpoch() == truncateEpoch) {
+      sizeBytes = Math.max(sizeBytes, a.sizeBytes());
+      confirmedBytes = Math.max(confirmedBytes, a.sizeBytes());
     }
   }
 
@@ -348,7 +431,11 @@ public final class KnownContent {
 
   /** Nothing is left to be flushed or reported. */
   synchronized boolean isClean() {
-    return unsynced.isEmpty() && !sizeUnreported && !mtimeUnreported && writesUnderWay == 0;
+    return unsynced.isEmpty()
+        && !hasBufferedWrites
+        && !sizeUnreported
+        && !mtimeUnreported
+        && writesUnderWay == 0;
   }
 
   /** The OSDs that have objects of the file, as far as it is known to reach. */
@@ -357,6 +444,15 @@ public final class KnownContent {
     long object = replica.striping().objectSizeBytes();
     long columns = Math.min(replica.osds().size(), (sizeBytes + object - 1) / object);
     return replica.osds().subList(0, (int) columns);
+  }
+
+  synchronized boolean hasUnsynced(OsdId osd) {
+    return unsynced.containsKey(osd);
+  }
+
+  /** Whether a report would include the size of all writes so far. */
+  synchronized boolean isSizeReportable() {
+    return reportableBytes() == sizeBytes;
   }
 
   /** Hands over what is to be synced; writes that are answered from now on are the next flush's. */
@@ -379,19 +475,26 @@ public final class KnownContent {
         : Optional.empty();
   }
 
+  /** The same, as far as the OSDs have the data. */
+  synchronized Optional<Report> toPublish() {
+    return unreported()
+        .map(r -> new Report(r.truncateEpoch(), reportableBytes(), r.mtime(), false));
+  }
+
   /** The same with all that a report says. */
   synchronized Optional<Report> toHandBack() {
     return unreported()
-        .map(r -> new Report(r.truncateEpoch(), r.sizeBytes(), r.mtime(), clearsPrivileges));
+        .map(r -> new Report(r.truncateEpoch(), reportableBytes(), r.mtime(), clearsPrivileges));
   }
 
   /**
    * The MRC has it.
    *
    * @param writes how many were done before it was asked for
+   * @param reportedBytes the size that it was told
    */
-  synchronized Done handedBack(long writes) {
-    if (writes == writesDone && writesUnderWay == 0) {
+  synchronized Done handedBack(long writes, long reportedBytes) {
+    if (writes == writesDone && writesUnderWay == 0 && reportedBytes >= sizeBytes) {
       sizeUnreported = false;
       mtimeUnreported = false;
       clearsPrivileges = false;
@@ -401,9 +504,9 @@ public final class KnownContent {
 
   /** Hands it over; {@link #reported} or {@link #notReported} follows. */
   synchronized Report takeReport() {
-    Report report = new Report(truncateEpoch, sizeBytes, mtime, clearsPrivileges);
+    Report report = new Report(truncateEpoch, reportableBytes(), mtime, clearsPrivileges);
     clearsPrivileges = false;
-    sizeUnreported = false;
+    sizeUnreported = report.sizeBytes() < sizeBytes;
     mtimeUnreported = false;
     reporting = true;
     return report;
@@ -428,7 +531,7 @@ public final class KnownContent {
    * reaches, so that it is to be told again.
    */
   synchronized boolean isForgottenBy(Attributes a) {
-    boolean forgotten = a.truncateEpoch() == truncateEpoch && a.sizeBytes() < sizeBytes;
+    boolean forgotten = a.truncateEpoch() == truncateEpoch && a.sizeBytes() < reportableBytes();
     sizeUnreported |= forgotten;
     return forgotten;
   }

@@ -20,11 +20,22 @@ final class LastLook {
   record Question(long askedNanos, CompletableFuture<Result<Done>> answer) {}
 
   private volatile long seenNanos;
+  private boolean wasDue;
   private @Nullable Question underWay;
 
   /** The MRC has told how far the file reaches, when it was asked then or later. */
   void seen(long askedNanos) {
     seenNanos = askedNanos;
+  }
+
+  /** True at the first call, and then at most once in {@link #OLD}. */
+  synchronized boolean isDue(long nowNanos) {
+    boolean isDue = !wasDue || isOld(nowNanos);
+    if (isDue) {
+      wasDue = true;
+      seenNanos = nowNanos;
+    }
+    return isDue;
   }
 
   boolean isOld(long nowNanos) {

@@ -130,6 +130,11 @@ final class Leftovers {
     return left == null ? Map.of() : Map.of(file, left);
   }
 
+  /** Buffered writes to a file were lost after its last close. */
+  synchronized void addLoss(FileId file) {
+    lost.add(file);
+  }
+
   /** Whether there are files of which something is lost and nobody was told. */
   synchronized boolean hasLosses() {
     return !lost.isEmpty();

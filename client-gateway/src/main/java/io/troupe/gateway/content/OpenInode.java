@@ -1,12 +1,18 @@
 package io.troupe.gateway.content;
 
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.gateway.succession.Succession;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /** A file that this client has open, by however many handles. Thread-safe. */
@@ -21,6 +27,15 @@ public final class OpenInode {
   /** Of where the content is, which attributes do not tell. */
   private final LastLook lastSearch = new LastLook();
 
+  /** Of the background questions of write-back. */
+  private final LastLook lastRefresh = new LastLook();
+
+  private final Leftovers leftovers;
+
+  /** Created with the first buffered write. */
+  private volatile Optional<WriteSender> sender = Optional.empty();
+
+  private boolean hasBypassedJournal;
   private int handles;
 
   /** When the last handle went. */
@@ -34,6 +49,7 @@ public final class OpenInode {
       LongSupplier aloneSince,
       Rules rules) {
     this.file = file;
+    this.leftovers = leftovers;
     this.voucher = new HeldVoucher(file.inode());
     this.content = new KnownContent(d, rules);
     this.flushes = new FlushCore(file, content, leftovers, syncsLater, aloneSince, rules);
@@ -66,6 +82,93 @@ public final class OpenInode {
   LastLook lastSearch() {
     return lastSearch;
   }
+
+  LastLook lastRefresh() {
+    return lastRefresh;
+  }
+
+  // ---- buffered writes
+
+  Optional<WriteSender> sender() {
+    return sender;
+  }
+
+  synchronized WriteSender sender(WriteBack writeBack) {
+    if (sender.isEmpty()) {
+      WriteSender created = new WriteSender(writeBack, this);
+      if (hasBypassedJournal) {
+        created.bypassed();
+      }
+      sender = Optional.of(created);
+    }
+    return sender.orElseThrow();
+  }
+
+  /** Completes when the writes buffered so far are acknowledged or lost; EIO after the timeout. */
+  public CompletionStage<Result<Done>> drain(Drain reason) {
+    return drain(reason, 0, Long.MAX_VALUE);
+  }
+
+  private CompletionStage<Result<Done>> drain(Drain reason, long from, long to) {
+    return sender
+        .map(s -> s.drain(reason, from, to))
+        .orElseGet(() -> CompletableFuture.completedFuture(Result.ok(Done.DONE)));
+  }
+
+  /** Runs an action after {@link #drain}, unless that fails. */
+  public <T> CompletionStage<Result<T>> afterDrain(
+      Drain reason, Supplier<CompletionStage<Result<T>>> action) {
+    return sender.isEmpty() ? action.get() : then(drain(reason), action);
+  }
+
+  /** Runs a read when the OSDs have the buffered writes to its range. */
+  public <T> CompletionStage<Result<T>> beforeRead(
+      long offset, long length, Supplier<CompletionStage<Result<T>>> read) {
+    long end = offset + Math.min(length, Long.MAX_VALUE - offset);
+    return content.hasBufferedWrites() ? then(drain(Drain.READ, offset, end), read) : read.get();
+  }
+
+  /** Runs a synchronous change of the data after the buffered writes, or reports their error. */
+  public <T> CompletionStage<Result<T>> beforeChange(Supplier<CompletionStage<Result<T>>> change) {
+    return afterDrain(
+        Drain.CHANGE,
+        () -> {
+          if (withWriteError(Result.ok(Done.DONE)) instanceof Result.Failed<Done> f) {
+            return CompletableFuture.completedFuture(f.as());
+          }
+          bypassJournal();
+          return change.get();
+        });
+  }
+
+  /** The data changes without a buffered write. */
+  public void bypassJournal() {
+    synchronized (this) {
+      hasBypassedJournal = true;
+    }
+    sender.ifPresent(WriteSender::bypassed);
+  }
+
+  private static <T> CompletionStage<Result<T>> then(
+      CompletionStage<Result<Done>> drained, Supplier<CompletionStage<Result<T>>> action) {
+    return drained.thenCompose(
+        result ->
+            result instanceof Result.Failed<Done> f
+                ? CompletableFuture.completedFuture(f.as())
+                : action.get());
+  }
+
+  /** Whether setting that modification time has to wait for the buffered writes. */
+  public boolean hasBufferedWritesBefore(FileTime mtime) {
+    return content.hasBufferedWrites() && sender.filter(s -> s.isAfterLastWrite(mtime)).isPresent();
+  }
+
+  /** The error of lost buffered writes, which is reported once; otherwise the given result. */
+  public Result<Done> withWriteError(Result<Done> result) {
+    return sender.flatMap(WriteSender::takeError).<Result<Done>>map(f -> f).orElse(result);
+  }
+
+  // ---- handles
 
   public synchronized void handleAdded() {
     handles++;
@@ -101,6 +204,10 @@ public final class OpenInode {
   /** Nobody has it open any more, nor flushes it. */
   public void forget() {
     content.kept().close();
+    bypassJournal();
+    if (sender.flatMap(WriteSender::takeError).isPresent()) {
+      leftovers.addLoss(file);
+    }
   }
 
   /** What the MRC may not know. */

@@ -7,6 +7,7 @@ import io.troupe.actors.stream.ObjectPosition;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.Transfer;
 import io.troupe.gateway.io.StripedIo;
+import io.troupe.gateway.journal.WriteJournal;
 import java.lang.foreign.MemorySegment;
 import java.util.EnumSet;
 import java.util.List;
@@ -45,10 +46,17 @@ public final class Rewrites {
   /** That take nothing again, by what they have answered last: what they get need not be copied. */
   private final Set<OsdId> withoutRanks = ConcurrentHashMap.newKeySet();
 
+  private volatile Optional<WriteJournal> journal = Optional.empty();
+
   /** For all files of a volume. */
   public Rewrites(StripedIo io, KeptMemory memory) {
     this.io = io;
     this.memory = memory;
+  }
+
+  /** Keeps further copies in a journal that survives this process. */
+  void keepIn(WriteJournal durable) {
+    journal = Optional.of(durable);
   }
 
   /** Begins a write when there is room for so many bytes. */
@@ -73,9 +81,8 @@ public final class Rewrites {
       Optional<KeptMemory.Copy> copy =
           withoutRanks.contains(osd)
               ? Optional.empty()
-              : request.kind() == ObjectRequest.Kind.PUNCH
-                  ? memory.zeros(bytes.byteSize())
-                  : memory.copy(bytes);
+              : memory.copy(
+                  journal, request.kind() == ObjectRequest.Kind.PUNCH ? MemorySegment.NULL : bytes);
       return answer -> answered(this, osd, request, copy, answer);
     }
   }
@@ -102,8 +109,15 @@ public final class Rewrites {
       copy.ifPresent(KeptMemory.Copy::close);
     }
     open.content().acknowledged(osd, t.incarnation(), isKept);
-    if (isKept && kept.isBehind(osd, t.incarnation())) {
-      var unused = make(open, osd, t.incarnation()); // for others to see what they had seen
+    if (isKept) {
+      replayIfRestarted(open, osd, t.incarnation());
+    }
+  }
+
+  /** Replays lost writes at once, so that other clients see again what they have seen before. */
+  void replayIfRestarted(OpenInode open, OsdId osd, long incarnation) {
+    if (open.content().kept().isBehind(osd, incarnation)) {
+      var unused = make(open, osd, incarnation);
     }
   }
 
@@ -249,7 +263,7 @@ public final class Rewrites {
     KeptWrites.Write w = again.write();
     CompletionStage<Result<Transfer>> sent;
     try {
-      sent = io.again(osd, again.request(), w.copy().bytes());
+      sent = io.again(osd, again.request(), w.bytes());
     } catch (RuntimeException e) { // the client was closed meanwhile, and has no timer any more
       sent = CompletableFuture.failedStage(e);
     }

@@ -4,7 +4,8 @@
  * io.troupe.gateway.content.KnownContent} knows what was written and who does not have it yet,
  * {@link io.troupe.gateway.content.FlushCore} what a flush has to ask for and what the answers come
  * to. {@link io.troupe.gateway.content.FileContent} and {@link io.troupe.gateway.content.Flush}
- * carry out what they say.
+ * carry out what they say. {@link io.troupe.gateway.content.WriteBack} lets a write to an exclusive
+ * file return from the journal.
  */
 @NullMarked
 package io.troupe.gateway.content;

@@ -36,6 +36,9 @@ final class Held {
     /** The stamp at which this client became the sole writer of the file; 0 while it is not. */
     long aloneSince;
 
+    /** No other client had the file open at some time since then, and so none has now. */
+    boolean isExclusive;
+
     /** Its changes may be deferred. */
     boolean isClaimed;
 

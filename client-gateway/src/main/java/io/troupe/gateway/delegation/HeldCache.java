@@ -80,6 +80,7 @@ final class HeldCache {
 
   private static void shared(Held.Inode inode) {
     inode.aloneSince = 0;
+    inode.isExclusive = false;
     inode.isClaimed = false;
   }
 
@@ -134,6 +135,10 @@ final class HeldCache {
 
   long aloneSince(long inode) {
     return held.inode(inode).map(i -> i.aloneSince).orElse(0L);
+  }
+
+  boolean isExclusive(long inode) {
+    return held.inode(inode).filter(i -> i.isExclusive).isPresent();
   }
 
   private void becomesSoleWriter(Held.Inode file) {
@@ -206,6 +211,7 @@ final class HeldCache {
       inode.isClaimed = true;
       if (made.xlocs().isPresent()) {
         becomesSoleWriter(inode);
+        inode.isExclusive = true;
       }
       inode.creator = change.cost().map(cost -> new Caller(cost.scope().uid(), cost.scope().gid()));
       inode.missingXattrs = Held.ACLS;
@@ -266,7 +272,12 @@ final class HeldCache {
           seen(partition, stamp, c.parent(), c.name(), a.inode());
         }
       }
-      case FileDescription d -> seen(partition, stamp, d.attributes());
+      case FileDescription d -> {
+        seen(partition, stamp, d.attributes());
+        held.inode(d.attributes().inode())
+            .filter(file -> d.hasOneOpener() && file.aloneSince != 0 && file.aloneSince < stamp)
+            .ifPresent(file -> file.isExclusive = true);
+      }
       case DirectoryPage page when command instanceof VolumeCommand.ReadDirectory c -> {
         for (DirectoryEntry e : page.entries()) {
           seen(partition, stamp, e.attributes());
@@ -445,6 +456,11 @@ final class HeldCache {
                 change.wantsAlone
                     && isGiven(change.partition, file, change.stamp)
                     && !stamps.isRecalledSince(file, change.stamp))
-        .ifPresent(file -> becomesSoleWriter(held.enter(file)));
+        .ifPresent(
+            file -> {
+              Held.Inode inode = held.enter(file);
+              becomesSoleWriter(inode);
+              inode.isExclusive |= after.made().isPresent();
+            });
   }
 }

@@ -151,6 +151,41 @@ public final class Holder implements Delegations {
     }
   }
 
+  /** Whether this client is the sole writer of a file that no other client has open. */
+  public boolean isExclusive(long inode) {
+    synchronized (cache) {
+      return cache.isExclusive(inode) && leftNanos(inode) > 0;
+    }
+  }
+
+  /** Whether changes of an inode may be deferred. */
+  public boolean isClaimed(long inode) {
+    synchronized (cache) {
+      return cache.isClaimed(inode);
+    }
+  }
+
+  /** Numbers the unbroken series of terms with the inode's partition, from 1. */
+  public long tenure(long inode) {
+    synchronized (cache) {
+      return terms.map(t -> t.tenure(PartitionId.numberOf(inode))).orElse(1L);
+    }
+  }
+
+  /** The MRC's number of the term with the inode's partition; 0 if there is none. */
+  public long termNumber(long inode) {
+    synchronized (cache) {
+      return terms.map(t -> t.number(PartitionId.numberOf(inode))).orElse(0L);
+    }
+  }
+
+  /** How long the term with the inode's partition lasts at least. */
+  public long termLeftNanos(long inode) {
+    synchronized (cache) {
+      return leftNanos(inode);
+    }
+  }
+
   @Override
   public long validNanos(Attributes shown) {
     Optional<Attributes> held;

@@ -10,6 +10,9 @@ import java.util.concurrent.TimeUnit;
 final class TermKept {
   OptionalLong number = OptionalLong.empty();
 
+  /** Grows when a term begins that does not continue the previous one. */
+  long tenure = 1;
+
   /** By both clocks: the one that never goes back stands still while a laptop sleeps. */
   long untilNanos;
 

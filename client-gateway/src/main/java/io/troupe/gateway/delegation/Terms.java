@@ -77,6 +77,16 @@ final class Terms {
         : RENEW.toNanos();
   }
 
+  /** See {@link Holder#termNumber}; under the monitor. */
+  long number(int partition) {
+    return of(partition).number.orElse(0);
+  }
+
+  /** See {@link Holder#tenure}; under the monitor. */
+  long tenure(int partition) {
+    return of(partition).tenure;
+  }
+
   /** The partition is asked something; whether there is a term with it. */
   boolean use(int partition) {
     synchronized (cache) {
@@ -188,6 +198,7 @@ final class Terms {
   }
 
   private void renewed(int partition, long question, Term given, long nanos, long millis) {
+    boolean recallsAll = given.recalls().stream().anyMatch(r -> r.cause() == Recall.Cause.ALL);
     boolean isAnother;
     synchronized (cache) {
       TermKept term = of(partition);
@@ -200,11 +211,15 @@ final class Terms {
         LOG.debug("partition={} term={} event=term-begins", id(partition), given.number());
         cache.termBegins(partition);
       }
+      // A restarted Volume that recalls everything has let no other client at the files.
+      if (isAnother && (term.number.isEmpty() || !recallsAll)) {
+        term.tenure++;
+      }
       term.number = OptionalLong.of(given.number());
       term.untilNanos = nanos + TimeUnit.MILLISECONDS.toNanos(given.millis() - MARGIN_MILLIS);
       term.untilMillis = millis + given.millis() - MARGIN_MILLIS;
     }
-    if (isAnother && given.recalls().stream().noneMatch(r -> r.cause() == Recall.Cause.ALL)) {
+    if (isAnother && !recallsAll) {
       var unused =
           handBack(filesIn(partition)).thenCombine(outer.lost(partition), (a, b) -> Done.DONE);
     }

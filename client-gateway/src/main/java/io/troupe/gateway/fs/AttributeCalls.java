@@ -6,6 +6,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.gateway.backlog.ChangeCalls;
 import io.troupe.gateway.backlog.HeldReads;
+import io.troupe.gateway.content.Drain;
 import io.troupe.gateway.content.FileContent;
 import io.troupe.gateway.content.Flush;
 import io.troupe.gateway.content.KnownContent;
@@ -42,7 +43,12 @@ record AttributeCalls(
     }
     // In turn with reports of the file: one that was begun before must not undo the time, or take a
     // privilege away that is set after the writes, behind our back.
-    return flush.inTurn(open, () -> ask(open.content(), inode, change, memo));
+    Supplier<CompletionStage<Result<Attributes>>> set =
+        () -> flush.inTurn(open, () -> ask(open.content(), inode, change, memo));
+    // After the loss of a term, a later time would be taken for a write by another client.
+    return change.mtime().filter(open::hasBufferedWritesBefore).isPresent()
+        ? open.afterDrain(Drain.CHANGE, set)
+        : set.get();
   }
 
   private CompletionStage<Result<Attributes>> ask(

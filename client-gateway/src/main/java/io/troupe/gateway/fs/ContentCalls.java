@@ -5,6 +5,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.FileId;
+import io.troupe.gateway.content.Drain;
 import io.troupe.gateway.content.FileContent;
 import io.troupe.gateway.content.FileSpace;
 import io.troupe.gateway.content.Flush;
@@ -12,6 +13,7 @@ import io.troupe.gateway.content.Flushing;
 import io.troupe.gateway.content.KeptMemory;
 import io.troupe.gateway.content.OpenInode;
 import io.troupe.gateway.content.Punching;
+import io.troupe.gateway.content.WriteBack;
 import io.troupe.gateway.opens.Handles;
 import io.troupe.gateway.succession.Memo;
 import java.lang.foreign.MemorySegment;
@@ -33,6 +35,7 @@ import org.slf4j.LoggerFactory;
 record ContentCalls(
     Handles files,
     FileContent content,
+    WriteBack writeBack,
     Flush flush,
     FileSpace space,
     KeptMemory memory,
@@ -66,11 +69,12 @@ record ContentCalls(
     if (offset < 0 || destination.byteSize() > MAX_TRANSFER_BYTES) {
       return tooLarge(destination);
     }
-    return content.read(open, offset, destination);
+    return open.beforeRead(
+        offset, destination.byteSize(), () -> content.read(open, offset, destination));
   }
 
   CompletionStage<Result<Integer>> write(
-      long handle, long offset, MemorySegment source, boolean clearsPrivileges) {
+      long handle, long offset, MemorySegment source, boolean clearsPrivileges, boolean mayBuffer) {
     OpenInode open = files.ofHandle(handle);
     if (open == null) {
       return badHandle(handle);
@@ -82,7 +86,13 @@ record ContentCalls(
       return tooLarge(source);
     }
     syncInTime(open);
-    return withoutPrivileges(open, clearsPrivileges, () -> content.write(open, offset, source));
+    return withoutPrivileges(
+        open,
+        clearsPrivileges,
+        () ->
+            mayBuffer
+                ? writeBack.write(open, offset, source)
+                : writeBack.writeThrough(open, offset, source));
   }
 
   /** So that nobody has to wait for room for what he writes; who has lost something hears of it. */
@@ -105,7 +115,8 @@ record ContentCalls(
       return tooLarge(source);
     }
     syncInTime(open);
-    return withoutPrivileges(open, clearsPrivileges, () -> content.append(open, source, memo));
+    return withoutPrivileges(
+        open, clearsPrivileges, () -> open.beforeChange(() -> content.append(open, source, memo)));
   }
 
   /** The MRC is asked only where there are privileges; else each write would wait for its disk. */
@@ -156,7 +167,7 @@ record ContentCalls(
         () ->
             keepsSize
                 ? CompletableFuture.completedFuture(Result.ok(Done.DONE))
-                : content.reach(open, end));
+                : open.beforeChange(() -> content.reach(open, end)));
   }
 
   CompletionStage<Result<Done>> punch(
@@ -171,7 +182,9 @@ record ContentCalls(
     return withoutPrivileges(
         open,
         clearsPrivileges,
-        () -> new Punching(content, flush, space).punch(open, offset, offset + length));
+        () ->
+            open.beforeChange(
+                () -> new Punching(content, flush, space).punch(open, offset, offset + length)));
   }
 
   CompletionStage<Result<Long>> seek(long handle, long offset, boolean hole) {
@@ -181,11 +194,11 @@ record ContentCalls(
     }
     // Where an OSD has lost writes there are no holes.
     CompletionStage<Result<Done>> synced =
-        open.keepsWrites()
+        open.keepsWrites() || open.content().hasBufferedWrites()
             ? flush.of(open, Flushing.CLOSE)
             : CompletableFuture.completedFuture(Result.ok(Done.DONE));
     return synced
-        .thenCompose(unused -> content.look(open, offset))
+        .thenCompose(unused -> open.afterDrain(Drain.READ, () -> content.look(open, offset)))
         .thenCompose(
             looked ->
                 looked instanceof Result.Failed<Done> f
@@ -197,14 +210,16 @@ record ContentCalls(
     OpenInode open = files.ofHandle(handle);
     return open == null
         ? badHandle(handle)
-        : flush.of(open, Flushing.CLOSE).thenApply(r -> files.withLosses(handle, r, false));
+        : flush.close(open).thenApply(r -> files.withLosses(handle, open.withWriteError(r), false));
   }
 
   CompletionStage<Result<Done>> fsync(long handle, Flushing how) {
     OpenInode open = files.ofHandle(handle);
     return open == null
         ? badHandle(handle)
-        : flush.of(open, how).thenApply(r -> files.withLosses(handle, r, true));
+        : flush
+            .of(open, how)
+            .thenApply(r -> files.withLosses(handle, open.withWriteError(r), true));
   }
 
   /**
@@ -222,14 +237,29 @@ record ContentCalls(
    */
   CompletionStage<Result<Done>> syncWritten(FileId file) {
     OpenInode open = files.ofInode(file.inode());
-    return open != null && !open.isClean() ? flush.of(open, Flushing.FSYNC) : flush.confirm(file);
+    if (open == null) {
+      return flush.confirm(file);
+    }
+    CompletionStage<Result<Done>> synced =
+        open.isClean()
+            ? flush.confirm(file)
+            : open.releasedAt().isEmpty()
+                ? flush.of(open, Flushing.FSYNC)
+                : flush
+                    .of(open, Flushing.CLOSE)
+                    .thenCompose(
+                        closed ->
+                            closed instanceof Result.Ok<Done>
+                                ? flush.confirm(file)
+                                : CompletableFuture.completedFuture(closed));
+    return synced.thenApply(open::withWriteError);
   }
 
   /** Of all that this client has written. */
   CompletionStage<Result<Done>> sync() {
     List<CompletionStage<Result<Done>>> flushed = new ArrayList<>();
     for (OpenInode open : files.all()) {
-      flushed.add(flush.of(open, Flushing.FSYNC));
+      flushed.add(flush.of(open, Flushing.FSYNC).thenApply(open::withWriteError));
     }
     return Flush.together(flushed)
         .thenCompose(
@@ -241,6 +271,7 @@ record ContentCalls(
   void report(Instant now) {
     flush.confirmLater();
     memory.trim();
+    writeBack.tick(files.all());
     for (OpenInode open : files.all()) {
       open.makeRoom(now, memory);
       content.vouching().giveBack(open, false);

@@ -1,5 +1,6 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.gateway.content.WriteBackRule;
 import io.troupe.gateway.delegation.Rule;
 import java.util.EnumSet;
 import java.util.Set;
@@ -11,8 +12,11 @@ import java.util.concurrent.ThreadLocalRandom;
  *
  * @param id not 0
  */
-record HolderSetup(long id, Set<Rule> rules) {
+record HolderSetup(long id, Set<Rule> rules, Set<WriteBackRule> writeBackRules) {
   static HolderSetup random() {
-    return new HolderSetup(ThreadLocalRandom.current().nextLong() | 1, EnumSet.allOf(Rule.class));
+    return new HolderSetup(
+        ThreadLocalRandom.current().nextLong() | 1,
+        EnumSet.allOf(Rule.class),
+        EnumSet.allOf(WriteBackRule.class));
   }
 }

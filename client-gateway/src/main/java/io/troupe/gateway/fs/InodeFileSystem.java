@@ -131,13 +131,20 @@ public interface InodeFileSystem {
   CompletionStage<Result<Integer>> read(long handle, long offset, MemorySegment destination);
 
   /**
-   * Writes the whole segment, or fails; after a failure the range holds old or new bytes.
+   * Writes the whole segment, or fails; after a failure the range holds old or new bytes. A mount
+   * may buffer the write; the next write, flush or fsync of the file then reports a failure.
    *
    * @param clearPrivileges the write takes set-user-id and set-group-id away
    * @return the segment's length
    */
   CompletionStage<Result<Integer>> write(
       long handle, long offset, MemorySegment source, boolean clearPrivileges);
+
+  /** Like {@link #write}, but never buffered: the OSDs have the data when the stage completes. */
+  default CompletionStage<Result<Integer>> writeThrough(
+      long handle, long offset, MemorySegment source, boolean clearPrivileges) {
+    return write(handle, offset, source, clearPrivileges);
+  }
 
   /**
    * Writes the whole segment behind the end of the file, wherever that is by then: no other append
@@ -216,7 +223,10 @@ public interface InodeFileSystem {
    */
   CompletionStage<Result<Long>> seek(long handle, long offset, boolean hole);
 
-  /** How much space a regular file takes; ETIMEDOUT where that cannot be told soon. */
+  /**
+   * How much space a regular file takes; ETIMEDOUT if an OSD is silent, EAGAIN while writes to the
+   * file are buffered.
+   */
   CompletionStage<Result<Long>> allocatedBytes(Attributes file);
 
   CompletionStage<Result<VolumeStatistics>> statistics();

@@ -1,5 +1,6 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.actors.delegation.Term;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -14,8 +15,10 @@ import io.troupe.gateway.backlog.Backlogs;
 import io.troupe.gateway.content.Flush;
 import io.troupe.gateway.content.Flushing;
 import io.troupe.gateway.content.OpenInode;
+import io.troupe.gateway.content.WriteRecovery;
 import io.troupe.gateway.delegation.Holder;
 import io.troupe.gateway.io.Timer;
+import io.troupe.gateway.journal.JournalStore;
 import io.troupe.gateway.locks.ClientLocks;
 import io.troupe.gateway.opens.Handles;
 import io.troupe.gateway.opens.Opener;
@@ -23,14 +26,17 @@ import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.succession.Succession;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -48,13 +54,18 @@ record TakeOver(
     Flush flush,
     ClientLocks locks,
     Backlogs backlogs,
-    Optional<BacklogShelf> shelf)
+    Optional<BacklogShelf> shelf,
+    WriteRecovery recovery,
+    Optional<JournalStore> journals)
     implements Succession {
   private static final int AT_ONCE = 256;
   private static final int TRIES = 10;
 
   /** After that the locks of the dead one are gone anyway. */
   private static final Duration TELL_LIMIT = Duration.ofSeconds(10);
+
+  /** The MRC counts a term in ticks of this length. */
+  private static final Duration TERM_MARGIN = Duration.ofMillis(250);
 
   private static final Duration LOCK_POLL = Duration.ofMillis(2);
 
@@ -66,10 +77,55 @@ record TakeOver(
   @Override
   public void begin() {
     recover(OptionalLong.empty()).toCompletableFuture().join().orThrow();
+    inSteps(recovery.inodes(), this::resumeClosedFile).toCompletableFuture().join();
+  }
+
+  /** Reads the journals of dead processes, and sends their data before the names and sizes. */
+  private CompletionStage<Result<Done>> recover(OptionalLong dead) {
+    journals.ifPresent(store -> recovery.read(store.abandoned(dead)));
+    Map<Integer, CompletionStage<Optional<WriteRecovery.DeadTerm>>> terms = new HashMap<>();
+    for (long inode : recovery.inodes()) {
+      var unused = terms.computeIfAbsent(PartitionId.numberOf(inode), p -> renewTerm(dead, p));
+    }
+    return inSteps(
+            recovery.inodes(),
+            inode ->
+                Objects.requireNonNull(terms.get(PartitionId.numberOf(inode)))
+                    .thenCompose(term -> recovery.sendProtected(inode, term)))
+        .thenCompose(sent -> recoverBacklogs(dead));
+  }
+
+  /** Asks once for the term of the dead process. The lowest number leaves its session as it is. */
+  private CompletionStage<Optional<WriteRecovery.DeadTerm>> renewTerm(
+      OptionalLong dead, int partition) {
+    if (dead.isEmpty() || cluster.view().protocol() < Protocol.DELEGATIONS) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    long beginNanos = timer.nanos() - TERM_MARGIN.toNanos();
+    CompletionStage<Result<Term>> renewed =
+        cluster.askVolume(
+            new PartitionId(volume, partition),
+            r ->
+                new VolumeCommand.RenewTerm(
+                    dead.getAsLong(),
+                    Long.MIN_VALUE,
+                    opener.atMrc().session(),
+                    0,
+                    List.of(),
+                    List.of(),
+                    false,
+                    r));
+    return renewed.thenApply(
+        answer ->
+            answer instanceof Result.Ok<Term>(Term term)
+                ? Optional.of(
+                    new WriteRecovery.DeadTerm(
+                        term.number(), beginNanos + TimeUnit.MILLISECONDS.toNanos(term.millis())))
+                : Optional.empty());
   }
 
   /** Hands over the backlogs of dead processes. Without them this mount would show stale data. */
-  private CompletionStage<Result<Done>> recover(OptionalLong dead) {
+  private CompletionStage<Result<Done>> recoverBacklogs(OptionalLong dead) {
     if (shelf.isEmpty()) {
       return CompletableFuture.completedFuture(Result.ok(Done.DONE));
     }
@@ -120,6 +176,7 @@ record TakeOver(
             done -> tellAll(r -> new VolumeCommand.EndTerm(dead.holder(), Long.MAX_VALUE, r)))
         .thenCompose(done -> inSteps(handles, this::open))
         .thenCompose(done -> inheritLocks(held))
+        .thenCompose(done -> inSteps(recovery.inodes(), this::resumeClosedFile))
         .thenCompose(done -> tellAll(r -> new VolumeCommand.EndSession(dead.session(), r)));
   }
 
@@ -142,11 +199,11 @@ record TakeOver(
     }
   }
 
-  private static CompletionStage<?> inSteps(
-      List<Inherited> handles, Function<Inherited, CompletionStage<?>> action) {
+  private static <T> CompletionStage<?> inSteps(
+      List<T> items, Function<T, CompletionStage<?>> action) {
     CompletionStage<Void> all = CompletableFuture.completedFuture(null);
-    for (int from = 0; from < handles.size(); from += AT_ONCE) {
-      List<Inherited> some = handles.subList(from, Math.min(handles.size(), from + AT_ONCE));
+    for (int from = 0; from < items.size(); from += AT_ONCE) {
+      List<T> some = items.subList(from, Math.min(items.size(), from + AT_ONCE));
       all =
           all.thenCompose(
               before ->
@@ -197,23 +254,38 @@ record TakeOver(
                     new VolumeCommand.ReportSize(
                         file.inode(),
                         w.truncateEpoch(),
-                        w.sizeBytes(),
+                        recovery.sentBytes(file.inode(), w.sizeBytes()),
                         w.mtime(),
                         false,
                         r,
                         true)));
   }
 
-  /** Nobody has a copy any more of what was written and not synced: that is made up for. */
+  /** Reopens a handle, and syncs what the dead process has written through it. */
   private CompletionStage<?> open(Inherited file) {
     return untilAnswered(() -> opener.open(file.inode(), false))
         .thenAccept(
             opened -> {
               if (opened instanceof Result.Ok<Opener.Opened>(Opener.Opened o)) {
                 OpenInode open = files.renumber(o.handle(), file.handle());
-                if (file.written().isPresent()) {
+                if (recovery.adopt(open) || file.written().isPresent()) {
                   var unused = flush.of(open, Flushing.FSYNC);
                 }
+              }
+            });
+  }
+
+  /** Opens a file for as long as its journal entries take to reach the disks. */
+  private CompletionStage<?> resumeClosedFile(long inode) {
+    return untilAnswered(() -> opener.open(inode, false))
+        .thenAccept(
+            opened -> {
+              if (opened instanceof Result.Ok<Opener.Opened>(Opener.Opened o)) {
+                Optional.ofNullable(files.ofHandle(o.handle())).ifPresent(recovery::adopt);
+                var unused = opener.release(o.handle());
+              } else if (opened instanceof Result.Failed<Opener.Opened> f
+                  && f.errno() == Errno.ENOENT) {
+                recovery.deleted(inode);
               }
             });
   }

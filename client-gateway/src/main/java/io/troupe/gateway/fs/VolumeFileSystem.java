@@ -28,7 +28,9 @@ import io.troupe.gateway.backlog.BacklogShelf;
 import io.troupe.gateway.backlog.Backlogs;
 import io.troupe.gateway.backlog.ChangeCalls;
 import io.troupe.gateway.backlog.HeldReads;
+import io.troupe.gateway.content.Drain;
 import io.troupe.gateway.content.FileContent;
+import io.troupe.gateway.content.FileLeases;
 import io.troupe.gateway.content.FileSpace;
 import io.troupe.gateway.content.Flush;
 import io.troupe.gateway.content.Flushing;
@@ -37,12 +39,15 @@ import io.troupe.gateway.content.OpenInode;
 import io.troupe.gateway.content.Rewrites;
 import io.troupe.gateway.content.Rules;
 import io.troupe.gateway.content.Vouching;
+import io.troupe.gateway.content.WriteBack;
+import io.troupe.gateway.content.WriteRecovery;
 import io.troupe.gateway.delegation.Delegations;
 import io.troupe.gateway.delegation.Holder;
 import io.troupe.gateway.io.HeldCapabilities;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.Timer;
+import io.troupe.gateway.journal.JournalStore;
 import io.troupe.gateway.locks.ClientLocks;
 import io.troupe.gateway.opens.Handles;
 import io.troupe.gateway.opens.Opener;
@@ -98,6 +103,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private final HeldReads reads;
   private final ChangeCalls changes;
   private final Vouching vouching;
+  private final WriteBack writeBack;
+  private final WriteRecovery recovery;
+  private volatile Optional<JournalStore> journals = Optional.empty();
   private volatile Optional<BacklogShelf> shelf = Optional.empty();
   private volatile boolean takesDelegations;
   private volatile Uses uses;
@@ -208,6 +216,14 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             changes.backlogs());
     this.uses = new Uses(volume, cluster, mrc, new HeldCapabilities(cluster, retry.timer()));
     FileContent content = new FileContent(mrc, io, retry, this.clock, rewrites, vouching);
+    FileLeases leases =
+        new HolderLeases(
+            holder,
+            backlogs,
+            () -> takesDelegations && cluster.view().protocol() >= Protocol.DELEGATIONS);
+    this.writeBack =
+        new WriteBack(content, memory, leases, space::hasAmpleSpace, setup.writeBackRules());
+    this.recovery = new WriteRecovery(volume, writeBack);
     this.opener =
         new Opener(
             volume,
@@ -225,7 +241,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
         new RangeCopies(cluster, mrc, files, attributes, flush, retry.timer(), this.clock);
     this.shared = new SharedContent(holder, files, attributes, flush);
     this.calls =
-        new ContentCalls(files, content, flush, space, memory, attributes::clearPrivileges);
+        new ContentCalls(
+            files, content, writeBack, flush, space, memory, attributes::clearPrivileges);
     this.names = new NameCalls(volume, cluster, mrc, reads, changes, files, opener, calls);
     this.locks =
         new ClientLocks(
@@ -267,6 +284,17 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     }
   }
 
+  /**
+   * Keeps unsynced writes in a journal that survives this process, and lets {@link Succession} send
+   * the journals of dead processes.
+   *
+   * @param writesBack a write to an exclusive file returns when it is in the journal
+   */
+  public void keepWritesIn(JournalStore store, boolean writesBack) {
+    journals = Optional.of(store);
+    writeBack.useJournal(() -> store.create(holder.id()), writesBack);
+  }
+
   @Override
   public Delegations delegations() {
     return takesDelegations ? holder : Delegations.NONE;
@@ -287,7 +315,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             flush,
             locks,
             backlogs,
-            shelf));
+            shelf,
+            recovery,
+            journals));
   }
 
   /**
@@ -351,7 +381,10 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     opener.close();
     files.handles().forEach(this::release);
     locks.end();
-    var unused = holder.handOver(holder.behind()).thenCompose(over -> holder.end());
+    var unused =
+        Flush.together(files.all().stream().map(open -> open.drain(Drain.SYNC)).toList())
+            .thenCompose(sent -> holder.handOver(holder.behind()))
+            .thenCompose(over -> holder.end());
   }
 
   /** It was closed, and nothing is left to be told to the cluster. */
@@ -363,6 +396,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   public void giveUp() {
     files.giveUp();
     backlogs.end();
+    writeBack.end(files.all());
+    recovery.end();
   }
 
   private <T> CompletionStage<Result<T>> once(
@@ -597,7 +632,14 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Integer>> write(
       long handle, long offset, MemorySegment source, boolean clearPrivileges) {
-    return shared.writing(handle, () -> calls.write(handle, offset, source, clearPrivileges));
+    return shared.writing(handle, () -> calls.write(handle, offset, source, clearPrivileges, true));
+  }
+
+  @Override
+  public CompletionStage<Result<Integer>> writeThrough(
+      long handle, long offset, MemorySegment source, boolean clearPrivileges) {
+    return shared.writing(
+        handle, () -> calls.write(handle, offset, source, clearPrivileges, false));
   }
 
   @Override
@@ -636,7 +678,12 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Long>> allocatedBytes(Attributes file) {
-    return space.allocatedBytes(new FileId(volume, file.inode()), file);
+    FileId id = new FileId(volume, file.inode());
+    OpenInode open = files.ofInode(file.inode());
+    return open != null && open.content().hasBufferedWrites()
+        ? CompletableFuture.completedFuture(
+            Result.failed(Errno.EAGAIN, "the OSDs do not have all writes yet"))
+        : space.allocatedBytes(id, file);
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.Transfer;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Map;
 import java.util.Queue;
@@ -101,6 +102,14 @@ public final class BoundedIo {
                   Result.failed(Errno.EIO, "too many requests of one file wait for OSD " + osd));
     }
     return mine.done();
+  }
+
+  /**
+   * One attempt, for a caller that has its own bound and retries; see {@link ObjectIo#transfer}.
+   */
+  CompletionStage<Result<Transfer>> once(
+      OsdId osd, ObjectRequest request, MemorySegment memory, Duration patience) {
+    return below.transfer(osd, request, memory, patience);
   }
 
   private Entry enter(Key key, Waiting w) {

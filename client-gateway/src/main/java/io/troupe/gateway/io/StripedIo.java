@@ -10,6 +10,7 @@ import io.troupe.actors.stream.ObjectPosition;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.Transfer;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -161,6 +162,12 @@ public final class StripedIo {
           then.accept(result);
           return result;
         });
+  }
+
+  /** See {@link BoundedIo#once}. */
+  public CompletionStage<Result<Transfer>> once(
+      OsdId osd, ObjectRequest request, MemorySegment memory, Duration patience) {
+    return objects.once(osd, request, memory, patience);
   }
 
   /** Sends a part of a write to an OSD that may have lost it. */

@@ -193,7 +193,8 @@ public final class Handles {
   }
 
   private @Nullable OpenInode keep(OpenInode o, Result<?> flushed, Instant now) {
-    if (o.releasedAt().isEmpty()) {
+    // The journal bounds the number of files with buffered writes, and their sender the time.
+    if (o.releasedAt().isEmpty() || o.content().hasBufferedWrites()) {
       return o;
     }
     boolean clean = o.isClean();

@@ -18,9 +18,9 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.backlog.Backlogs;
 import io.troupe.gateway.backlog.ChangeCalls;
 import io.troupe.gateway.backlog.NewOpens;
+import io.troupe.gateway.content.Drain;
 import io.troupe.gateway.content.FileContent;
 import io.troupe.gateway.content.Flush;
-import io.troupe.gateway.content.Flushing;
 import io.troupe.gateway.content.OpenInode;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.ports.ClusterPort;
@@ -28,6 +28,9 @@ import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.ports.MrcClock;
 import io.troupe.gateway.succession.Memo;
 import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -381,11 +384,19 @@ public final class Opener implements NewOpens {
       return CompletableFuture.completedFuture(Handles.none(handle));
     }
     return flush
-        .of(open, Flushing.CLOSE)
+        .close(open)
         .thenApply(
             flushed -> {
               handles.released(open, flushed, clock.ownInstant());
               closeAtMrc(open.file().inode());
+              if (flushed instanceof Result.Ok<Done>
+                  && open.releasedAt().isPresent()
+                  && !open.isClean()) {
+                var unused =
+                    flush
+                        .afterClose(open)
+                        .thenAccept(r -> handles.flushed(open, r, clock.ownInstant()));
+              }
               return flushed;
             });
   }
@@ -443,6 +454,18 @@ public final class Opener implements NewOpens {
         opens.failed(opening);
       }
     };
+  }
+
+  @Override
+  public CompletionStage<Result<Done>> dataSent(Collection<Long> inodes) {
+    List<CompletionStage<Result<Done>>> drained = new ArrayList<>();
+    for (long inode : inodes) {
+      OpenInode open = handles.ofInode(inode);
+      if (open != null) {
+        drained.add(open.drain(Drain.PUBLISH));
+      }
+    }
+    return Flush.together(drained);
   }
 
   @Override

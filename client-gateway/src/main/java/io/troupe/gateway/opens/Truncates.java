@@ -5,6 +5,7 @@ import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.FileDescription;
+import io.troupe.gateway.content.Drain;
 import io.troupe.gateway.content.OpenInode;
 import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.ports.MrcClock;
@@ -26,7 +27,12 @@ record Truncates(Mrc mrc, MrcClock clock, Handles handles, OpensAtMrc opens) {
       return ask(file, sizeBytes, Optional.empty(), 0, memo);
     }
     long writtenBytes = open.content().truncateBegins();
-    return ask(file, sizeBytes, Optional.of(opens.session()), writtenBytes, memo)
+    return open.afterDrain(
+            Drain.CHANGE,
+            () -> {
+              open.bypassJournal();
+              return ask(file, sizeBytes, Optional.of(opens.session()), writtenBytes, memo);
+            })
         .whenComplete((result, failure) -> open.content().truncateEnds());
   }
 

@@ -189,6 +189,20 @@ final class FlushCoreTest {
   }
 
   @Test
+  void anFsyncWhoseWriteCarriesTheSyncTakesOneRoundOfRequests() {
+    syncAsSoleWriter(100);
+    content.writeBuffered(content.target(), 50, TIME);
+
+    assertThat(flush("second", Flushing.FSYNC))
+        .hasExactlyElementsOfTypes(FlushStep.AwaitBufferedWrites.class, FlushStep.Report.class);
+    content.bufferDrained();
+    assertThat(core.drained(OK)).isEmpty();
+    carryOut(core.reported(told(100)));
+
+    assertThat(answers).containsExactly("first", "second");
+  }
+
+  @Test
   void anFdatasyncMakesANewSizeDurable() {
     syncAsSoleWriter(100);
     grow(200);

@@ -15,6 +15,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
@@ -54,7 +55,8 @@ final class KeptMemoryTest {
     for (int i = 0; i < parts; i++) {
       FileId id = new FileId(new VolumeId(new UUID(0, 1)), 2);
       ObjectRequest request = new ObjectRequest(ObjectRequest.Kind.WRITE, id, i, 0, PART, 0, 1);
-      KeptMemory.Copy copy = memory.copy(MemorySegment.ofArray(new byte[PART])).orElseThrow();
+      KeptMemory.Copy copy =
+          memory.copy(Optional.empty(), MemorySegment.ofArray(new byte[PART])).orElseThrow();
       assertThat(file.add(OSD, request, copy, ATTEMPT, new Transfer(PART, 7, 0, 1 + i))).isTrue();
     }
   }

@@ -47,6 +47,7 @@ final class Write implements Operation {
                           inode, takesSetGid, () -> session.fs().append(handle, source, kills))),
           (request, at) -> replyAppended(request, handle, offset, at, size, kills, takesSetGid));
     } else {
+      boolean isSynchronous = WriteIn.isSynchronous(m, r.body());
       r.answer(
           session
               .kernel()
@@ -57,7 +58,10 @@ final class Write implements Operation {
                       withoutSetGid(
                           inode,
                           takesSetGid,
-                          () -> session.fs().write(handle, offset, source, kills))),
+                          () ->
+                              isSynchronous
+                                  ? session.fs().writeThrough(handle, offset, source, kills)
+                                  : session.fs().write(handle, offset, source, kills))),
           (request, written) -> reply(request, handle, offset, written, kills, takesSetGid));
     }
   }

@@ -20,6 +20,9 @@ public final class WriteIn {
   private static final int KILL_SUIDGID = 1 << 2;
   private static final int O_APPEND = 02000;
 
+  /** O_SYNC includes this bit. */
+  private static final int O_DSYNC = 010000;
+
   /** x86 and arm64 have the same two numbers for O_DIRECT and O_DIRECTORY, the other way round. */
   private static final int O_DIRECT = 040000 | 0200000;
 
@@ -49,6 +52,11 @@ public final class WriteIn {
   public static boolean appends(MemorySegment s, long at) {
     return (Fields.u32(s, at + 32) & (O_APPEND | O_DIRECT)) == O_APPEND
         && (Fields.u32(s, at + 20) & CACHE) == 0;
+  }
+
+  /** Whether the file was opened with O_DIRECT, O_SYNC or O_DSYNC. */
+  public static boolean isSynchronous(MemorySegment s, long at) {
+    return (Fields.u32(s, at + 32) & (O_DIRECT | O_DSYNC)) != 0;
   }
 
   public static void writeReply(MemorySegment s, long at, int written) {

@@ -215,6 +215,14 @@ final class Opens implements Batches.Openers {
     return c.session().isPresent() ? c.writtenBytes() : 0;
   }
 
+  /** Whether it is certain that exactly one session has the file open. */
+  boolean hasOneOpener(long inode) {
+    return grace.isOver()
+        && !entityMayKnow(inode)
+        && !creating.contains(inode)
+        && openCounts.hasOneSession(inode);
+  }
+
   // ---- creates that open what they create
 
   Result<CreatedFile> create(VolumeCommand.CreateFile c, NamespaceChange n) {

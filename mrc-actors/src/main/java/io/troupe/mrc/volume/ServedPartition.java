@@ -364,6 +364,12 @@ final class ServedPartition {
     } else if (delegating.admits(reader, read, () -> ask(asked))) {
       if (read instanceof VolumeCommand.Lookup c) {
         neighbours.lookup(c, asked);
+      } else if (read instanceof VolumeCommand.Describe c && reader != 0) {
+        c.replyTo()
+            .tell(
+                namespace
+                    .describe(c.inode())
+                    .map(d -> d.withOneOpener(opens.hasOneOpener(c.inode()))));
       } else {
         Reads.answer(read, namespace);
       }

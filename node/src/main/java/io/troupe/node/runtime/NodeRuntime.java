@@ -26,6 +26,7 @@ import io.troupe.gateway.client.Consistency;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.gateway.gate.Gate;
+import io.troupe.gateway.journal.JournalDirectory;
 import io.troupe.gateway.relay.DirectRequests;
 import io.troupe.gateway.relay.GatewayActor;
 import io.troupe.gateway.relay.RelayCommand;
@@ -529,6 +530,9 @@ public final class NodeRuntime implements AutoCloseable {
     fs.keepBacklogsIn(
         client().shelf(fs.volume(), options.data().resolve("backlogs")),
         options.config().getBoolean("troupe.fuse.defer"));
+    fs.keepWritesIn(
+        new JournalDirectory(options.data().resolve("backlogs"), fs.volume()),
+        options.config().getBoolean("troupe.fuse.write-back"));
     FuseSettings settings = FuseSettings.parse(options.config().getConfig("troupe.fuse"), volume);
     FuseMount mount;
     try {

@@ -90,7 +90,8 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
     this.events = new SimEvents(seed);
     this.rules = rules;
     this.scenario = Scenario.draw(events);
-    this.promises = new Promises(events, coversTakeOver);
+    this.promises =
+        new Promises(events, coversTakeOver && scenario.unsyncedMemoryBytes() >= 1 << 20);
     this.mrcLink = new SimLink(events);
     Random disks = new Random(events.random.nextLong());
     for (int i = 0; i < Scenario.OSDS; i++) {

@@ -11,11 +11,8 @@ import org.junit.jupiter.api.Test;
 final class ClusterSimTest {
   private static final long SEEDS = 10_000;
 
-  /**
-   * False because of a known fault: the successor of a killed mount process does not know which
-   * writes were unsynced, so its fsync succeeds even if an OSD has lost them.
-   */
-  private static final boolean FSYNC_COVERS_TAKE_OVER = false;
+  /** The successor of a killed mount process finds its unsynced writes in the journal. */
+  private static final boolean FSYNC_COVERS_TAKE_OVER = true;
 
   @Test
   void mountsStayCoherentAndKeepWhatWasSynced() {

@@ -1,6 +1,7 @@
 package io.troupe.gateway.fs;
 
 import io.troupe.gateway.content.Rules;
+import io.troupe.gateway.content.WriteBackRule;
 import java.util.EnumSet;
 import java.util.Set;
 
@@ -18,6 +19,10 @@ record SafetyRules(String disabled) {
 
   Set<io.troupe.gateway.delegation.Rule> ofHolders() {
     return enabled(io.troupe.gateway.delegation.Rule.class);
+  }
+
+  Set<WriteBackRule> ofWriteBack() {
+    return enabled(WriteBackRule.class);
   }
 
   Set<io.troupe.mrc.delegation.Rule> ofMrc() {

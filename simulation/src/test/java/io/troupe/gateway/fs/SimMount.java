@@ -36,8 +36,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A client machine of a {@link ClusterSim}: the real {@link VolumeFileSystem} in a process that may
  * die, under a model of the kernel. The kernel caches attributes, and after a take-over it sends
- * the unanswered requests again. The handles, the memos and the backlogs outlive the process, as
- * they do in the mount's shared memory, but they do not outlive the machine.
+ * the unanswered requests again. The handles, the memos, the backlogs and the write journals
+ * outlive the process, as they do in the mount's shared memory, but they do not outlive the
+ * machine.
  */
 final class SimMount implements OuterCache {
   private static final VolumeId VOLUME = SimMrc.PARTITION.volume();
@@ -67,6 +68,7 @@ final class SimMount implements OuterCache {
   private final Map<Long, Succession.Inherited> handles = new LinkedHashMap<>();
   private final Map<Long, Cached> attributes = new HashMap<>();
   private MemoryShelf shelf = new MemoryShelf();
+  private MemoryJournals journals = new MemoryJournals();
 
   /** The process that serves the kernel's requests, or that served them last. */
   private Client server;
@@ -96,7 +98,8 @@ final class SimMount implements OuterCache {
         SimRefs.session(
             "mount-" + number + "-" + ++processes, event -> ports.receive(() -> heard(event)));
     final HolderSetup holder =
-        new HolderSetup(events.random.nextLong() | 1, cluster.rules.ofHolders());
+        new HolderSetup(
+            events.random.nextLong() | 1, cluster.rules.ofHolders(), cluster.rules.ofWriteBack());
     final VolumeFileSystem fs;
 
     Client() {
@@ -117,6 +120,7 @@ final class SimMount implements OuterCache {
       if (kind != Kind.CLOSE_TO_OPEN) {
         fs.offerDelegations();
         fs.keepBacklogsIn(shelf, kind == Kind.DEFERRING);
+        fs.keepWritesIn(journals, true);
         fs.delegations().takeFor(SimMount.this);
       }
       ports.after(REPORT_INTERVAL, this::report);
@@ -375,6 +379,7 @@ final class SimMount implements OuterCache {
     handles.clear();
     attributes.clear();
     shelf = new MemoryShelf();
+    journals = new MemoryJournals();
     within(
         millis,
         () -> {

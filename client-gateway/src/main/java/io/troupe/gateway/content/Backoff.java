@@ -1,0 +1,89 @@
+package io.troupe.gateway.content;
+
+import io.troupe.gateway.io.Retry;
+import java.time.Duration;
+import java.util.Optional;
+
+/**
+ * The pauses between failed attempts to send the buffered writes of a file. Callers that wait for
+ * the writes time out as usual, but the writes are retried for as long as a stalled disk is waited
+ * for, because their own callers have long returned. Not thread-safe.
+ */
+final class Backoff {
+  private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(2).toNanos();
+  private static final long LONGEST_PAUSE_NANOS = Duration.ofMillis(250).toNanos();
+
+  private final Retry limits;
+
+  /** 0 while attempts succeed. */
+  private long pauseNanos;
+
+  private boolean isPaused;
+  private boolean isTimerSet;
+  private long failingSinceNanos;
+  private long lastHeardNanos;
+
+  Backoff(Retry limits) {
+    this.limits = limits;
+  }
+
+  boolean isFailing() {
+    return pauseNanos != 0;
+  }
+
+  boolean isPaused() {
+    return isPaused;
+  }
+
+  void succeeded() {
+    lastHeardNanos = limits.timer().nanos();
+    if (!isPaused) {
+      pauseNanos = 0;
+    }
+  }
+
+  /** Begins a pause; returns false instead if it is time to give up. */
+  boolean failed(boolean isPeerThere) {
+    long now = limits.timer().nanos();
+    if (!isFailing()) {
+      failingSinceNanos = now;
+    }
+    if (!isFailing() || isPeerThere) {
+      lastHeardNanos = now;
+    }
+    if (!limits.isHard() && now - failingSinceNanos > limits.longest().toNanos()) {
+      return false;
+    }
+    if (!isPaused) {
+      isPaused = true;
+      pauseNanos = Math.clamp(2 * pauseNanos, FIRST_PAUSE_NANOS, LONGEST_PAUSE_NANOS);
+    }
+    return true;
+  }
+
+  /** Nothing is left to be retried. */
+  void reset() {
+    pauseNanos = 0;
+  }
+
+  /** The length of a new pause, once; {@link #pauseEnds} follows after that time. */
+  Optional<Duration> takePause() {
+    if (!isPaused || isTimerSet) {
+      return Optional.empty();
+    }
+    isTimerSet = true;
+    return Optional.of(Duration.ofNanos(pauseNanos));
+  }
+
+  void pauseEnds() {
+    isPaused = false;
+    isTimerSet = false;
+  }
+
+  /** Whether a caller that has waited since then should get an error. */
+  boolean hasTimedOut(long waitingSinceNanos) {
+    long now = limits.timer().nanos();
+    long silentNanos = Math.min(now - waitingSinceNanos, now - lastHeardNanos);
+    return isFailing() && !limits.isHard() && silentNanos > limits.limit().toNanos();
+  }
+}

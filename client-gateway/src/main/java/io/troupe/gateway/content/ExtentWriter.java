@@ -1,0 +1,221 @@
+package io.troupe.gateway.content;
+
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.gateway.content.WriteBuffer.Extent;
+import io.troupe.gateway.io.ObjectRange;
+import io.troupe.gateway.journal.JournalEntry;
+import io.troupe.gateway.journal.WriteJournal;
+import java.lang.foreign.MemorySegment;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * Turns the writes of one file into extents of its {@link WriteBuffer}: joins adjacent ones, keeps
+ * their journal records current, and charges them to the windows of their OSDs. Not thread-safe.
+ */
+final class ExtentWriter {
+  /** An extent of a sequential writer has room for so many times the previous one. */
+  private static final int GROWTH = 4;
+
+  /** A request costs an OSD about as much as this many bytes. */
+  private static final long REQUEST_COST_BYTES = 4096;
+
+  private final WriteBack shared;
+  private final OpenInode open;
+  private final WriteBuffer buffer;
+
+  // Of the buffered writes:
+  private int truncateEpoch;
+  private FileTime lastWriteTime = FileTime.EPOCH;
+  private long latestSizeBytes;
+
+  private long previousEnd;
+  private int previousLengthBytes;
+
+  ExtentWriter(WriteBack shared, OpenInode open, WriteBuffer buffer) {
+    this.shared = shared;
+    this.open = open;
+    this.buffer = buffer;
+  }
+
+  int truncateEpoch() {
+    return truncateEpoch;
+  }
+
+  boolean isAfterLastWrite(FileTime time) {
+    return time.compareTo(lastWriteTime) > 0;
+  }
+
+  /**
+   * Puts a write into the journal; false, with nothing changed, if it has to be synchronous.
+   *
+   * @param term read before the file was found to be exclusive
+   */
+  boolean add(
+      long term,
+      WriteJournal journal,
+      KnownContent.Target target,
+      long offset,
+      List<ObjectRange> ranges,
+      MemorySegment source) {
+    StripingPolicy striping = target.xlocs().first().striping();
+    Optional<Extent> joined = buffer.tail().filter(t -> canJoin(t, offset, ranges.getFirst()));
+    List<ObjectRange> rest = ranges.subList(joined.isPresent() ? 1 : 0, ranges.size());
+    List<KeptMemory.Copy> copies = allocate(journal, striping, offset, rest);
+    long sizeBefore = open.content().sizeBytes();
+    Optional<FileTime> time =
+        copies.size() < rest.size()
+            ? Optional.empty()
+            : open.content().writeBuffered(target, offset + source.byteSize(), shared.time());
+    if (time.isEmpty()) {
+      copies.forEach(KeptMemory.Copy::close);
+      return false;
+    }
+    truncateEpoch = target.epoch();
+    lastWriteTime = time.filter(this::isAfterLastWrite).orElse(lastWriteTime);
+    latestSizeBytes = sizeBefore;
+    joined.ifPresent(tail -> join(tail, source.asSlice(0, ranges.getFirst().length())));
+    for (int i = 0; i < rest.size(); i++) {
+      ObjectRange range = rest.get(i);
+      copies.get(i).entry().append(source.asSlice(range.offsetInRange(), range.length()));
+      addExtent(copies.get(i), target.xlocs(), offset + range.offsetInRange(), term);
+    }
+    previousEnd = offset + source.byteSize();
+    if (striping.offsetInObject(previousEnd) == 0) {
+      buffer.sealTail();
+    }
+    return true;
+  }
+
+  private static boolean canJoin(Extent tail, long offset, ObjectRange range) {
+    return tail.end() == offset
+        && range.offsetInObject() > 0
+        && tail.lengthBytes + range.length() <= tail.copy.entry().capacityBytes();
+  }
+
+  /** Fewer copies than ranges if the journal is full. The last has room for writes that follow. */
+  private List<KeptMemory.Copy> allocate(
+      WriteJournal journal, StripingPolicy striping, long offset, List<ObjectRange> ranges) {
+    int wanted =
+        offset == 0
+            ? UnsyncedSmallFile.MAX_FILE_BYTES
+            : offset == previousEnd ? GROWTH * previousLengthBytes : 0;
+    List<KeptMemory.Copy> copies = new ArrayList<>(ranges.size());
+    for (ObjectRange range : ranges) {
+      int room = striping.objectSizeBytes() - range.offsetInObject();
+      shared
+          .memory()
+          .allocate(journal, Math.clamp(wanted, range.length(), room))
+          .or(() -> shared.memory().allocate(journal, range.length()))
+          .ifPresent(copies::add);
+    }
+    return copies;
+  }
+
+  private void join(Extent tail, MemorySegment bytes) {
+    tail.copy.entry().append(bytes);
+    tail.lengthBytes += (int) bytes.byteSize();
+    tail.window.add(bytes.byteSize());
+    recordLatest(tail);
+  }
+
+  private void addExtent(KeptMemory.Copy copy, XLocSet xlocs, long offset, long term) {
+    OsdId osd = osdOf(xlocs, offset);
+    Extent extent =
+        new Extent(copy, shared.window(osd), buffer.nextSequence(), offset, latestSizeBytes);
+    extent.isUnpublished = shared.leases().isUnpublished(open.file().inode());
+    JournalEntry entry = copy.entry();
+    entry.setRequest(osd, request(extent, xlocs));
+    entry.setTerm(term);
+    entry.setOrder(extent.sequence, extent.sizeBeforeBytes);
+    recordLatest(extent);
+    entry.setState(
+        extent.isUnpublished ? JournalEntry.State.UNPUBLISHED : JournalEntry.State.BUFFERED);
+    charge(extent);
+    buffer.add(extent);
+  }
+
+  private void recordLatest(Extent written) {
+    latestSizeBytes = Math.max(latestSizeBytes, written.end());
+    previousLengthBytes = written.lengthBytes;
+    written.copy.entry().setLatest(latestSizeBytes, lastWriteTime);
+  }
+
+  /** Takes over the unacknowledged writes of a dead process, in their order. */
+  void recover(List<KeptMemory.Copy> copies) {
+    XLocSet xlocs = open.content().target().xlocs();
+    for (KeptMemory.Copy copy : copies) {
+      JournalEntry entry = copy.entry();
+      ObjectRequest request = entry.request(open.file().volume());
+      long offset =
+          request.object() * xlocs.first().striping().objectSizeBytes() + request.offsetInObject();
+      WriteWindow window = shared.window(osdOf(xlocs, offset));
+      Extent extent = new Extent(copy, window, entry.sequence(), offset, entry.sizeBeforeBytes());
+      truncateEpoch = request.truncateEpoch();
+      lastWriteTime = isAfterLastWrite(entry.mtime()) ? entry.mtime() : lastWriteTime;
+      latestSizeBytes = Math.max(latestSizeBytes, entry.sizeAfterBytes());
+      charge(extent);
+      buffer.add(extent);
+    }
+    buffer.sealTail();
+    open.content().writesRecovered(truncateEpoch, latestSizeBytes, lastWriteTime);
+  }
+
+  /** Halves a queued extent. */
+  void split(Extent extent) {
+    KeptMemory.Copy copy = extent.copy.split();
+    extent.lengthBytes = extent.copy.entry().lengthBytes();
+    Extent rest =
+        new Extent(copy, extent.window, extent.sequence, extent.end(), extent.sizeBeforeBytes);
+    rest.isUnpublished = extent.isUnpublished;
+    rest.acceptedNanos = extent.acceptedNanos;
+    rest.aheadBytes = extent.aheadBytes;
+    extent.window.add(REQUEST_COST_BYTES);
+    buffer.requeue(rest);
+  }
+
+  /** Removes an extent that its OSD has acknowledged; the caller takes over its copy. */
+  void acknowledged(Extent extent) {
+    buffer.remove(extent);
+    release(extent);
+    extent.window.measured(extent.aheadBytes + cost(extent), shared.nanos() - extent.acceptedNanos);
+    // The next process must know of this write, too, when it looks for changes by other clients.
+    buffer.oldest().ifPresent(e -> e.copy.entry().setLatest(latestSizeBytes, lastWriteTime));
+  }
+
+  private void charge(Extent extent) {
+    extent.acceptedNanos = shared.nanos();
+    extent.aheadBytes = extent.window.usedBytes();
+    extent.window.add(cost(extent));
+  }
+
+  /** Frees the room of an extent in its window. */
+  void release(Extent extent) {
+    extent.window.add(-cost(extent));
+  }
+
+  private static long cost(Extent extent) {
+    return REQUEST_COST_BYTES + extent.lengthBytes;
+  }
+
+  static OsdId osdOf(XLocSet xlocs, long offset) {
+    return xlocs.first().osdOf(xlocs.first().striping().objectOf(offset));
+  }
+
+  ObjectRequest request(Extent extent, XLocSet xlocs) {
+    StripingPolicy striping = xlocs.first().striping();
+    return new ObjectRequest(
+        ObjectRequest.Kind.WRITE,
+        open.file(),
+        striping.objectOf(extent.offset),
+        striping.offsetInObject(extent.offset),
+        extent.lengthBytes,
+        truncateEpoch,
+        xlocs.version());
+  }
+}

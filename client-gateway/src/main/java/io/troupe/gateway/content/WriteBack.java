@@ -1,0 +1,326 @@
+package io.troupe.gateway.content;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.io.ObjectRange;
+import io.troupe.gateway.io.StripedIo;
+import io.troupe.gateway.journal.JournalFile;
+import io.troupe.gateway.journal.WriteJournal;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Predicate;
+import java.util.function.Supplier;
+
+/**
+ * Write-back for the files of one volume. A write to a file that this mount holds exclusively
+ * returns when it is in the journal, and a {@link WriteSender} takes it to the OSDs. Every other
+ * write waits for the buffered ones and then for its OSDs. Thread-safe.
+ */
+public final class WriteBack {
+  /** How long a partial object waits for the next write; the timer may add a tenth of a second. */
+  private static final Duration LINGER = Duration.ofMillis(10);
+
+  /** A buffered write is never withdrawn from {@link KeptWrites} as part of a failed attempt. */
+  static final StripedIo.Parts NO_ATTEMPT = (osd, request, memory) -> answer -> {};
+
+  private final FileContent content;
+  private final KeptMemory memory;
+  private final FileLeases leases;
+  private final Predicate<OsdId> hasAmpleSpace;
+  private final Set<WriteBackRule> rules;
+
+  // Each under its own monitor; insertion order keeps simulations repeatable.
+  private final Map<OsdId, WriteWindow> windows = new LinkedHashMap<>();
+  private final Set<WriteSender> lingering = new LinkedHashSet<>();
+
+  private volatile Optional<WriteJournal> journal = Optional.empty();
+  private volatile boolean isEnabled;
+  private volatile boolean hasEnded;
+
+  /**
+   * Creates one that buffers nothing before it has a journal.
+   *
+   * @param hasAmpleSpace false for an OSD that may soon be full: then the write itself gets ENOSPC
+   */
+  public WriteBack(
+      FileContent content,
+      KeptMemory memory,
+      FileLeases leases,
+      Predicate<OsdId> hasAmpleSpace,
+      Set<WriteBackRule> rules) {
+    this.content = content;
+    this.memory = memory;
+    this.leases = leases;
+    this.hasAmpleSpace = hasAmpleSpace;
+    this.rules = rules;
+  }
+
+  /**
+   * Keeps unsynced writes in a journal file from now on.
+   *
+   * @param buffers false if every write waits for its OSDs all the same
+   */
+  public void useJournal(Supplier<Optional<JournalFile>> file, boolean buffers) {
+    journal = memory.journalIn(file);
+    journal.ifPresent(content.rewrites()::keepIn);
+    isEnabled = buffers && journal.isPresent();
+  }
+
+  // ---- writes
+
+  /** Writes the whole segment, or fails with its own error or that of an earlier buffered write. */
+  public CompletionStage<Result<Integer>> write(OpenInode open, long offset, MemorySegment source) {
+    if (!isEnabled || offset > Attributes.MAX_SIZE_BYTES - source.byteSize()) {
+      return writeThrough(open, offset, source);
+    }
+    long inode = open.file().inode();
+    if (!mayBuffer(inode)) {
+      if (leases.aloneSince(inode) != 0) {
+        content.refresh(open);
+      }
+      return writeThrough(open, offset, source);
+    }
+    Write write = new Write(open, offset, source, new CompletableFuture<>());
+    content.rewrites().begin(open, (int) source.byteSize(), () -> attempt(write, true));
+    return write.done();
+  }
+
+  private record Write(
+      OpenInode open, long offset, MemorySegment source, CompletableFuture<Result<Integer>> done) {
+    int length() {
+      return (int) source.byteSize();
+    }
+
+    void follow(CompletionStage<Result<Integer>> outcome) {
+      var unused =
+          outcome.whenComplete(
+              (result, failure) -> {
+                if (failure == null) {
+                  done.complete(result);
+                } else {
+                  done.completeExceptionally(failure);
+                }
+              });
+    }
+  }
+
+  private void attempt(Write write, boolean mayAskForVoucher) {
+    try {
+      if (!bufferOrWait(write, mayAskForVoucher)) {
+        write.follow(writeThrough(write.open(), write.offset(), write.source()));
+      }
+    } catch (RuntimeException e) { // on the thread of an answer, nobody else would tell the caller
+      write.done().completeExceptionally(e);
+    }
+  }
+
+  /** Returns false if the write has to be synchronous. */
+  private boolean bufferOrWait(Write write, boolean mayAskForVoucher) {
+    OpenInode open = write.open();
+    KnownContent.Target target = open.content().target();
+    long end = write.offset() + write.length();
+    if (!target.ready() || !mayBuffer(open.file().inode())) {
+      return false;
+    }
+    if (!content.vouching().admits(open, target.epoch(), end)) {
+      if (mayAskForVoucher) {
+        withVoucher(write, target.epoch(), end);
+      }
+      return mayAskForVoucher;
+    }
+    ReplicaLocation replica = target.xlocs().first();
+    List<ObjectRange> ranges = ObjectRange.of(replica.striping(), write.offset(), write.length());
+    for (Map.Entry<OsdId, Long> share : bytesByOsd(replica, ranges).entrySet()) {
+      WriteWindow window = window(share.getKey());
+      if (!window.admits(share.getValue()) || !hasAmpleSpace.test(share.getKey())) {
+        return false;
+      }
+      if (window.waitIfFull(() -> attempt(write, true))) {
+        sendLingering(); // these may be what fills the window
+        return true;
+      }
+    }
+    WriteSender sender = open.sender(this);
+    if (!sender.add(journal.orElseThrow(), target, write.offset(), ranges, write.source())) {
+      return false;
+    }
+    write.done().complete(Result.ok(write.length()));
+    sender.pump();
+    if (sender.hasTail()) {
+      linger(sender);
+    }
+    return true;
+  }
+
+  private void withVoucher(Write write, int truncateEpoch, long end) {
+    Flush.ask(
+        () -> content.vouching().extend(write.open(), truncateEpoch, end),
+        given -> {
+          if (given instanceof Result.Failed<Done> f) {
+            write.done().complete(f.as());
+          } else {
+            attempt(write, false);
+          }
+        });
+  }
+
+  private static Map<OsdId, Long> bytesByOsd(ReplicaLocation replica, List<ObjectRange> ranges) {
+    Map<OsdId, Long> bytes = new LinkedHashMap<>();
+    ranges.forEach(r -> bytes.merge(replica.osdOf(r.object()), (long) r.length(), Long::sum));
+    return bytes;
+  }
+
+  /** Like {@link #write}, but returns only when the OSDs have the data. */
+  public CompletionStage<Result<Integer>> writeThrough(
+      OpenInode open, long offset, MemorySegment source) {
+    return open.beforeChange(
+        () -> isEnabled ? measured(open, offset, source) : content.write(open, offset, source));
+  }
+
+  /** Synchronous writes open the window of an OSD that is new, or has been slow. */
+  private CompletionStage<Result<Integer>> measured(
+      OpenInode open, long offset, MemorySegment source) {
+    long begun = nanos();
+    return content
+        .write(open, offset, source)
+        .thenApply(
+            result -> {
+              if (result instanceof Result.Ok<Integer>(Integer length)) {
+                ReplicaLocation replica = open.content().target().xlocs().first();
+                bytesByOsd(replica, ObjectRange.of(replica.striping(), offset, length))
+                    .forEach((osd, bytes) -> window(osd).measured(bytes, nanos() - begun));
+              }
+              return result;
+            });
+  }
+
+  /** One timer serves all files, so that small ones reach their OSD together. */
+  private void linger(WriteSender sender) {
+    boolean isFirst;
+    synchronized (lingering) {
+      isFirst = lingering.isEmpty();
+      lingering.add(sender);
+    }
+    if (isFirst) {
+      after(LINGER, this::sendLingering);
+    }
+  }
+
+  private void sendLingering() {
+    List<WriteSender> due;
+    synchronized (lingering) {
+      due = List.copyOf(lingering);
+      lingering.clear();
+    }
+    due.forEach(WriteSender::sendTail);
+  }
+
+  // ---- life cycle
+
+  /** To be called about once a second. */
+  public void tick(Iterable<OpenInode> files) {
+    journal.ifPresent(WriteJournal::trim);
+    // Timers end with their actor system, which a reconnect replaces.
+    sendLingering();
+    files.forEach(open -> open.sender().ifPresent(WriteSender::pauseEnds));
+    wakeWriters();
+  }
+
+  /** Stops sending and leaves the journal to the next mount. */
+  public void end(Iterable<OpenInode> files) {
+    hasEnded = true;
+    isEnabled = false;
+    journal.ifPresent(WriteJournal::close);
+    files.forEach(open -> open.sender().ifPresent(WriteSender::pump));
+    wakeWriters();
+  }
+
+  // ---- for the senders
+
+  /** Lets writers that wait for a window look again: their file may no longer be exclusive. */
+  void wakeWriters() {
+    List<WriteWindow> all;
+    synchronized (windows) {
+      all = List.copyOf(windows.values());
+    }
+    all.forEach(window -> window.takeWaiting(true).forEach(Runnable::run));
+  }
+
+  WriteWindow window(OsdId osd) {
+    synchronized (windows) {
+      return windows.computeIfAbsent(osd, o -> new WriteWindow());
+    }
+  }
+
+  boolean mayBuffer(long inode) {
+    return isEnabled
+        && (keeps(WriteBackRule.REQUIRE_SOLE_OPENER)
+            ? leases.isExclusive(inode)
+            : leases.aloneSince(inode) != 0);
+  }
+
+  /** Reports what the MRC has shown, which changes nothing but recalls the file from all others. */
+  CompletionStage<Result<Done>> becomeSoleWriter(FileId file, Attributes shown) {
+    CompletionStage<Result<Attributes>> reported =
+        content
+            .mrc()
+            .about(file.inode())
+            .once(
+                file.partition(),
+                r ->
+                    new VolumeCommand.ReportSize(
+                        file.inode(), shown.truncateEpoch(), 0, shown.mtime(), false, r));
+    return reported.thenApply(result -> result.map(attributes -> Done.DONE));
+  }
+
+  void after(Duration delay, Runnable action) {
+    try {
+      content.retry().timer().after(delay, action);
+    } catch (IllegalStateException | RejectedExecutionException e) {
+      // The actor system has ended: the client is closing, or a tick will follow on the next one.
+    }
+  }
+
+  long nanos() {
+    return content.retry().timer().nanos();
+  }
+
+  FileTime time() {
+    return FileTime.of(content.clock().instant());
+  }
+
+  boolean keeps(WriteBackRule rule) {
+    return rules.contains(rule);
+  }
+
+  boolean hasEnded() {
+    return hasEnded;
+  }
+
+  FileContent content() {
+    return content;
+  }
+
+  KeptMemory memory() {
+    return memory;
+  }
+
+  FileLeases leases() {
+    return leases;
+  }
+}

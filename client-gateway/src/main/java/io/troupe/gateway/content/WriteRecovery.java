@@ -1,0 +1,220 @@
+package io.troupe.gateway.content;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.Transfer;
+import io.troupe.gateway.journal.JournalEntry;
+import io.troupe.gateway.journal.JournalEntry.State;
+import io.troupe.gateway.journal.JournalFile;
+import io.troupe.gateway.journal.WriteJournal;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+
+/**
+ * Hands the journals of dead processes to the open files of this one, which then treat the writes
+ * as their own. An entry stays in its journal until it is synced, so that another crash loses
+ * nothing. Thread-safe.
+ */
+public final class WriteRecovery {
+  /** The take-over of a mount must not wait long for an unreachable OSD. */
+  private static final Duration PATIENCE = Duration.ofSeconds(1);
+
+  /**
+   * The entries of one file.
+   *
+   * @param unsent those of the last process that had any, in their order
+   * @param outdated unsent entries of earlier processes: the file was written after them
+   */
+  private record FileEntries(
+      List<JournalEntry> unsent, List<JournalEntry> outdated, List<JournalEntry> others) {
+    FileEntries() {
+      this(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    }
+
+    void add(List<JournalEntry> ofOneJournal) {
+      List<JournalEntry> more =
+          ofOneJournal.stream()
+              .filter(FileEntries::isUnsent)
+              .sorted(Comparator.comparingLong(JournalEntry::sequence))
+              .toList();
+      ofOneJournal.stream().filter(entry -> !isUnsent(entry)).forEach(others::add);
+      if (lastWrite(more).compareTo(lastWrite(unsent)) >= 0) {
+        outdated.addAll(unsent);
+        unsent.clear();
+        unsent.addAll(more);
+      } else {
+        outdated.addAll(more);
+      }
+    }
+
+    private static boolean isUnsent(JournalEntry entry) {
+      return entry.state() == State.UNPUBLISHED || entry.state() == State.BUFFERED;
+    }
+
+    private static FileTime lastWrite(List<JournalEntry> entries) {
+      return entries.stream()
+          .map(JournalEntry::mtime)
+          .max(Comparator.naturalOrder())
+          .orElse(FileTime.EPOCH);
+    }
+  }
+
+  /** A term of the dead process, which the MRC has just confirmed until that time. */
+  public record DeadTerm(long number, long endNanos) {}
+
+  private final VolumeId volume;
+  private final WriteBack writeBack;
+  private final List<WriteJournal> journals = new ArrayList<>();
+  private final Map<Long, FileEntries> files = new TreeMap<>();
+
+  public WriteRecovery(VolumeId volume, WriteBack writeBack) {
+    this.volume = volume;
+    this.writeBack = writeBack;
+  }
+
+  /** Reads abandoned journals. */
+  public synchronized void read(List<JournalFile> abandoned) {
+    for (JournalFile file : abandoned) {
+      if (!writeBack.keeps(WriteBackRule.RECOVER_JOURNAL)) {
+        file.close(true);
+        continue;
+      }
+      WriteJournal.Recovered found = WriteJournal.recover(file);
+      journals.add(found.journal());
+      found.entries().stream()
+          .collect(Collectors.groupingBy(JournalEntry::inode))
+          .forEach((inode, some) -> files.computeIfAbsent(inode, i -> new FileEntries()).add(some));
+    }
+  }
+
+  /** The files whose entries no open file has taken over yet. */
+  public synchronized List<Long> inodes() {
+    return List.copyOf(files.keySet());
+  }
+
+  private synchronized List<JournalEntry> unsent(long inode) {
+    FileEntries entries = files.get(inode);
+    return entries == null ? List.of() : List.copyOf(entries.unsent());
+  }
+
+  /**
+   * Sends the writes to a file that no other client can have seen without them: the MRC does not
+   * know the file, or still keeps it for the dead process. To be called before that process's
+   * backlog is flushed and its term is ended. The first failure leaves the rest to {@link #adopt}.
+   */
+  public CompletionStage<?> sendProtected(long inode, Optional<DeadTerm> term) {
+    List<JournalEntry> entries = unsent(inode);
+    long size = entries.stream().mapToLong(JournalEntry::sizeAfterBytes).max().orElse(0);
+    FileTime lastWrite = FileEntries.lastWrite(entries);
+    entries.forEach(entry -> entry.setLatest(size, lastWrite));
+    CompletionStage<Boolean> sent = CompletableFuture.completedFuture(true);
+    for (JournalEntry entry : entries) {
+      boolean isUnpublished = entry.state() == State.UNPUBLISHED;
+      entry.setState(State.BUFFERED); // other clients may see the file from now on
+      sent =
+          sent.thenCompose(
+              ok ->
+                  send(
+                      entry,
+                      !ok ? Duration.ZERO : isUnpublished ? PATIENCE : patience(entry, term)));
+    }
+    return sent;
+  }
+
+  /** A request may take twice its patience. */
+  private Duration patience(JournalEntry entry, Optional<DeadTerm> term) {
+    return term.filter(t -> t.number() == entry.term())
+        .map(t -> Duration.ofNanos((t.endNanos() - writeBack.nanos()) / 2))
+        .orElse(Duration.ZERO);
+  }
+
+  /** Returns whether the entry is acknowledged now, so that the next one may follow. */
+  private CompletionStage<Boolean> send(JournalEntry entry, Duration patience) {
+    if (!patience.isPositive()) {
+      return CompletableFuture.completedFuture(false);
+    }
+    return writeBack
+        .content()
+        .io()
+        .once(entry.osd(), entry.request(volume), entry.data(), patience)
+        .handle(
+            (result, failure) ->
+                result instanceof Result.Ok<Transfer>(Transfer t) && acknowledged(entry, t));
+  }
+
+  private synchronized boolean acknowledged(JournalEntry entry, Transfer transfer) {
+    FileEntries entries = files.get(entry.inode());
+    if (entries == null || transfer.rank() == 0) { // only the journal's order allows a replay
+      return false;
+    }
+    entry.acknowledged(transfer.incarnation(), transfer.rank(), transfer.rank());
+    entries.unsent().remove(entry);
+    entries.others().add(entry);
+    return true;
+  }
+
+  /** Limits a size that the dead process has noted to the data that the OSDs have. */
+  public long sentBytes(long inode, long notedBytes) {
+    return unsent(inode).stream()
+        .mapToLong(JournalEntry::sizeBeforeBytes)
+        .reduce(notedBytes, Math::min);
+  }
+
+  private synchronized Optional<FileEntries> take(long inode) {
+    return Optional.ofNullable(files.remove(inode));
+  }
+
+  /** Gives an open file its entries; returns whether there were any. */
+  public boolean adopt(OpenInode open) {
+    Optional<FileEntries> taken = take(open.file().inode());
+    taken.ifPresent(entries -> adopt(open, entries));
+    return taken.isPresent();
+  }
+
+  private void adopt(OpenInode open, FileEntries entries) {
+    KeptMemory memory = writeBack.memory();
+    WriteSender sender = open.sender(writeBack);
+    sender.bypassed();
+    for (JournalEntry entry : entries.others()) {
+      if (entry.state() == State.ACKNOWLEDGED) {
+        open.content().acknowledged(entry.osd(), entry.incarnation(), true);
+        open.content()
+            .kept()
+            .addAcknowledged(entry.request(volume), memory.adopt(entry), WriteBack.NO_ATTEMPT);
+      } else {
+        sender.lost(memory.adopt(entry), Errno.EIO, "the previous process could not write them");
+      }
+    }
+    for (JournalEntry entry : entries.outdated()) {
+      sender.lost(memory.adopt(entry), Errno.EIO, "another mount has written the file since");
+    }
+    if (!entries.unsent().isEmpty()) {
+      sender.recover(entries.unsent().stream().map(memory::adopt).toList());
+      sender.pump();
+    }
+  }
+
+  /** Frees the entries of a file that no longer exists. */
+  public void deleted(long inode) {
+    take(inode)
+        .ifPresent(
+            entries ->
+                List.of(entries.unsent(), entries.outdated(), entries.others())
+                    .forEach(some -> some.forEach(JournalEntry::free)));
+  }
+
+  /** Leaves the remaining entries to the next mount. */
+  public synchronized void end() {
+    journals.forEach(WriteJournal::close);
+  }
+}

@@ -1,0 +1,575 @@
+package io.troupe.gateway.content;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.Transfer;
+import io.troupe.actors.volume.FileDescription;
+import io.troupe.gateway.content.WriteBuffer.Extent;
+import io.troupe.gateway.io.ObjectRange;
+import io.troupe.gateway.journal.JournalEntry;
+import io.troupe.gateway.journal.WriteJournal;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The write-back state of one open file: puts writes into the journal, sends them to the OSDs, and
+ * tells waiters when they have arrived. Thread-safe.
+ *
+ * <p>No OSD begins a write after the end of the term, when the MRC may give the file to another
+ * client. If the tenure ends, or an OSD refuses the truncate epoch or location, the writes are
+ * <i>suspended</i>. They resume when this client is the sole writer again and the MRC shows no
+ * change after the last of them; otherwise they are discarded, and the next call fails.
+ *
+ * <p>Events change the state under the monitor and then call {@link #pump}, which does the I/O and
+ * completes the futures outside of it.
+ */
+final class WriteSender {
+  private static final Logger LOG = LoggerFactory.getLogger(WriteSender.class);
+  private static final Result<Done> OK = Result.ok(Done.DONE);
+
+  /** The tenure of a client without delegations that sends the journal of a dead mount. */
+  private static final long NO_TENURE = 0;
+
+  /**
+   * For writes that no term limits. A request may take twice this: in the queue, and at the OSD.
+   */
+  private static final Duration UNFENCED_PATIENCE = Duration.ofSeconds(5);
+
+  /** With less of the term left, a write waits for the renewal. */
+  private static final long MIN_TERM_NANOS = Duration.ofMillis(100).toNanos();
+
+  /** A write that times out is halved down to this, so that a slow link meets the deadline. */
+  private static final int MIN_SPLIT_BYTES = 32 << 10;
+
+  /** A larger write and its sync together might miss the deadline. */
+  private static final int MAX_SYNCED_WRITE_BYTES = 64 << 10;
+
+  private record Barrier(
+      long sequence, Drain reason, long sinceNanos, CompletableFuture<Result<Done>> done) {}
+
+  private final WriteBack shared;
+  private final OpenInode open;
+  private final KnownContent content;
+  private final FileLeases leases;
+  private final Backoff backoff;
+  private final long inode;
+  private final WriteBuffer buffer;
+  private final ExtentWriter extents;
+  private final UnsyncedSmallFile smallFile = new UnsyncedSmallFile();
+  private final List<Barrier> barriers = new ArrayList<>(0);
+
+  /** Under which the buffered writes may be sent. */
+  private long tenure;
+
+  /** A close or an fsync may report this size although some of the data is still buffered. */
+  private long earlySizeBytes;
+
+  private boolean isPumping;
+  private boolean isSuspended;
+  private boolean isVerifying;
+
+  /** Why writes were discarded, until a call has reported it. */
+  private volatile Optional<Result.Failed<Done>> error = Optional.empty();
+
+  /** Tells the next process of that error. */
+  private Optional<KeptMemory.Copy> lossMarker = Optional.empty();
+
+  WriteSender(WriteBack shared, OpenInode open) {
+    this.shared = shared;
+    this.open = open;
+    this.content = open.content();
+    this.leases = shared.leases();
+    this.backoff = new Backoff(shared.content().retry());
+    this.inode = open.file().inode();
+    this.buffer = new WriteBuffer(shared.keeps(WriteBackRule.ORDER_OVERLAPPING_WRITES));
+    this.extents = new ExtentWriter(shared, open, buffer);
+  }
+
+  // ---- accepting writes
+
+  /**
+   * Puts a write into the journal; {@link #pump} follows. The lease is checked under the monitor,
+   * so a recall either prevents the write or waits for it.
+   *
+   * @return false if the write has to be synchronous
+   */
+  synchronized boolean add(
+      WriteJournal journal,
+      KnownContent.Target target,
+      long offset,
+      List<ObjectRange> ranges,
+      MemorySegment source) {
+    long term = leases.termNumber(inode);
+    long current = leases.tenure(inode);
+    boolean isAdded =
+        shared.mayBuffer(inode)
+            && takesWrites(current, target)
+            && extents.add(term, journal, target, offset, ranges, source);
+    if (isAdded) {
+      tenure = current;
+    }
+    return isAdded;
+  }
+
+  private boolean takesWrites(long currentTenure, KnownContent.Target target) {
+    return error.isEmpty()
+        && !shared.hasEnded()
+        && (buffer.isEmpty()
+            || (isHealthy()
+                && currentTenure == tenure
+                && target.epoch() == extents.truncateEpoch()));
+  }
+
+  private boolean isHealthy() {
+    return !isSuspended
+        && !backoff.isFailing()
+        && buffer.oldest().filter(e -> e.isDiscarded).isEmpty();
+  }
+
+  /**
+   * Takes over the unacknowledged writes of a dead process, in their order. They are suspended
+   * until the MRC has shown that the file is unchanged. {@link #pump} follows.
+   */
+  synchronized void recover(List<KeptMemory.Copy> copies) {
+    isSuspended = true;
+    extents.recover(copies);
+  }
+
+  // ---- waiting
+
+  /** Completes when the writes to a range are acknowledged or discarded; EIO after the timeout. */
+  CompletionStage<Result<Done>> drain(Drain reason, long from, long to) {
+    CompletableFuture<Result<Done>> done = new CompletableFuture<>();
+    synchronized (this) {
+      long sequence = shared.keeps(reason.rule) ? buffer.lastOverlapping(from, to) : 0;
+      if (sequence == 0) {
+        return CompletableFuture.completedFuture(OK);
+      }
+      if (reason != Drain.BACKGROUND && sequence == buffer.lastSequence()) {
+        buffer.sealTail();
+      }
+      barriers.add(new Barrier(sequence, reason, shared.nanos(), done));
+    }
+    pump();
+    return done;
+  }
+
+  /** Sends the newest extent without waiting for a write that would join it. */
+  void sendTail() {
+    synchronized (this) {
+      buffer.sealTail();
+    }
+    pump();
+  }
+
+  synchronized boolean hasTail() {
+    return buffer.tail().isPresent();
+  }
+
+  /** Whether that time would look like a later write by another client. */
+  synchronized boolean isAfterLastWrite(FileTime time) {
+    return extents.isAfterLastWrite(time);
+  }
+
+  /**
+   * Before an fsync: if one small write is all that its OSD has to sync, that write carries the
+   * sync, and the MRC may commit the size at the same time.
+   */
+  synchronized void attachSync() {
+    buffer
+        .tail()
+        .filter(tail -> buffer.oldest().equals(Optional.of(tail)))
+        .filter(
+            tail -> tail.lengthBytes <= MAX_SYNCED_WRITE_BYTES && isHealthy() && !hasLostLease())
+        .filter(
+            tail -> !content.hasUnsynced(ExtentWriter.osdOf(content.target().xlocs(), tail.offset)))
+        .ifPresent(
+            tail -> {
+              tail.carriesSync = true;
+              earlySizeBytes = content.sizeBytes();
+              settle();
+            });
+  }
+
+  // ---- small files
+
+  /** Whether a close may return now; if so, the next report includes the buffered writes. */
+  synchronized boolean closesInBackground() {
+    if (!smallFile.isComplete()
+        || content.sizeBytes() > UnsyncedSmallFile.MAX_FILE_BYTES
+        || error.isPresent()
+        || !isHealthy()
+        || !leases.isExclusive(inode)
+        || !leases.isClaimed(inode)) {
+      return false;
+    }
+    buffer.tail().ifPresent(tail -> tail.copy.shrink());
+    earlySizeBytes = content.sizeBytes();
+    settle();
+    return true;
+  }
+
+  /** A change bypasses the journal. */
+  synchronized void bypassed() {
+    smallFile.abandon();
+  }
+
+  /** Call before a sync is sent to an OSD, and run the result when that sync has succeeded. */
+  synchronized Runnable syncBegins(OsdId osd) {
+    long upTo = smallFile.lastNumber();
+    return () -> {
+      synchronized (this) {
+        smallFile.synced(osd, upTo);
+      }
+    };
+  }
+
+  // ---- errors
+
+  /** Returns the error of discarded writes once. */
+  Optional<Result.Failed<Done>> takeError() {
+    if (error.isEmpty()) {
+      return Optional.empty();
+    }
+    synchronized (this) {
+      Optional<Result.Failed<Done>> taken = error;
+      error = Optional.empty();
+      lossMarker.ifPresent(KeptMemory.Copy::close);
+      lossMarker = Optional.empty();
+      return taken;
+    }
+  }
+
+  /** Records a loss; takes over the copy, which stays in the journal until a call reports it. */
+  synchronized void lost(KeptMemory.Copy copy, Errno errno, String detail) {
+    if (error.isPresent()) {
+      copy.close();
+      return;
+    }
+    LOG.error(
+        "file={} event=buffered-writes-lost errno={} cause=\"{}\"", open.file(), errno, detail);
+    copy.entry().setState(JournalEntry.State.LOST);
+    lossMarker = Optional.of(copy);
+    error =
+        Optional.of(
+            new Result.Failed<>(errno, "writes to file " + open.file() + " are lost: " + detail));
+    content.lossTold();
+  }
+
+  /** Gives up all buffered writes; without a cause, because the file is deleted. */
+  private void discard(Optional<Result.Failed<?>> cause) {
+    buffer
+        .oldest()
+        .ifPresent(e -> content.bufferDiscarded(extents.truncateEpoch(), e.sizeBeforeBytes));
+    for (Extent extent : buffer.discard()) {
+      extents.release(extent);
+      cause.ifPresentOrElse(f -> lost(extent.copy, f.errno(), f.detail()), extent.copy::close);
+    }
+    smallFile.abandon();
+    isSuspended = false;
+    backoff.reset();
+    settle();
+  }
+
+  /** Limits the size that the MRC may learn to the data that the OSDs have. */
+  private void settle() {
+    Optional<Extent> oldest = buffer.oldest();
+    if (oldest.isPresent()) {
+      content.bufferedFrom(Math.max(earlySizeBytes, oldest.get().sizeBeforeBytes));
+    } else {
+      earlySizeBytes = 0;
+      isSuspended = false;
+      content.bufferDrained();
+    }
+  }
+
+  // ---- sending
+
+  /** Does all that the state allows. One thread at a time loops, so answers do not nest calls. */
+  void pump() {
+    synchronized (this) {
+      if (isPumping) {
+        return;
+      }
+      isPumping = true;
+    }
+    boolean isIdle = false;
+    try {
+      for (List<Runnable> effects = step(); !effects.isEmpty(); effects = step()) {
+        effects.forEach(Runnable::run);
+      }
+      isIdle = true;
+    } finally {
+      if (!isIdle) {
+        synchronized (this) {
+          isPumping = false;
+        }
+      }
+    }
+  }
+
+  private synchronized List<Runnable> step() {
+    List<Runnable> effects = new ArrayList<>();
+    if (!buffer.isEmpty() && !shared.hasEnded()) {
+      isSuspended |= hasLostLease();
+      sendQueued(effects);
+      if (isSuspended
+          && !isVerifying
+          && !backoff.isPaused()
+          && !buffer.hasInFlight()
+          && isOldestPublished()) {
+        isVerifying = true;
+        effects.add(this::verify);
+      }
+    }
+    backoff.takePause().ifPresent(pause -> effects.add(() -> shared.after(pause, this::pauseEnds)));
+    releaseBarriers(effects);
+    isPumping = !effects.isEmpty();
+    return effects;
+  }
+
+  private boolean hasLostLease() {
+    return (tenure != NO_TENURE && tenure != leases.tenure(inode)) || content.needsDescription();
+  }
+
+  private boolean isOldestPublished() {
+    return buffer.oldest().filter(e -> !e.isUnpublished).isPresent();
+  }
+
+  private void sendQueued(List<Runnable> effects) {
+    for (Optional<Extent> next = buffer.next();
+        next.isPresent() && !backoff.isPaused();
+        next = buffer.next()) {
+      Extent extent = next.get();
+      Duration patience = UNFENCED_PATIENCE;
+      if (!extent.isUnpublished) {
+        if (isSuspended) {
+          return;
+        }
+        if (tenure != NO_TENURE && shared.keeps(WriteBackRule.DEADLINE_WITHIN_TERM)) {
+          long left = leases.termLeftNanos(inode);
+          if (left < MIN_TERM_NANOS || tenure != leases.tenure(inode)) {
+            failed(false, "no MRC renews the lease");
+            return;
+          }
+          patience = Duration.ofNanos(left / 2);
+        }
+      }
+      buffer.sending(extent);
+      effects.add(attempt(extent, patience));
+    }
+  }
+
+  private Runnable attempt(Extent extent, Duration patience) {
+    XLocSet xlocs = content.target().xlocs();
+    OsdId osd = ExtentWriter.osdOf(xlocs, extent.offset);
+    ObjectRequest request = extents.request(extent, xlocs).withSync(extent.carriesSync);
+    extent.carriesSync = false; // a slow disk is waited for by a separate sync
+    MemorySegment data = extent.copy.entry().data();
+    long decidedNanos = shared.nanos();
+    return () -> {
+      // The thread may have been stopped since the term was read.
+      Duration left = patience.minusNanos((shared.nanos() - decidedNanos) / 2);
+      Flush.ask(
+          () ->
+              left.isPositive()
+                  ? shared.content().io().once(osd, request, data, left)
+                  : CompletableFuture.completedFuture(
+                      Result.<Transfer>failed(Errno.EBUSY, "the lease ran out before the write")),
+          answer -> answered(extent, osd, request, answer));
+    };
+  }
+
+  private void answered(Extent extent, OsdId osd, ObjectRequest request, Result<Transfer> answer) {
+    if (!shared.hasEnded()) {
+      switch (answer) {
+        case Result.Ok<Transfer>(Transfer transfer) -> {
+          if (acknowledged(extent, osd, request, transfer)) {
+            shared.content().rewrites().replayIfRestarted(open, osd, transfer.incarnation());
+          }
+        }
+        case Result.Failed<Transfer> failure -> {
+          boolean isThere = shared.content().io().isThere(osd);
+          if (refused(extent, failure, isThere)) {
+            shared.content().refresh(open);
+          }
+        }
+      }
+    }
+    pump();
+    extent.window.takeWaiting(false).forEach(Runnable::run);
+  }
+
+  /** Returns whether the write is kept for a replay. */
+  private synchronized boolean acknowledged(
+      Extent extent, OsdId osd, ObjectRequest request, Transfer transfer) {
+    extents.acknowledged(extent);
+    backoff.succeeded();
+    if (transfer.isSynced(request)) {
+      extent.copy.close();
+      settle();
+      return false;
+    }
+    boolean isKept = content.kept().add(osd, request, extent.copy, WriteBack.NO_ATTEMPT, transfer);
+    if (!isKept) {
+      smallFile.add(osd, extent.copy, content.sizeBytes());
+    }
+    content.acknowledged(osd, transfer.incarnation(), isKept);
+    settle();
+    return isKept;
+  }
+
+  /** Returns whether the MRC should be asked if the file has moved from an unreachable OSD. */
+  private synchronized boolean refused(Extent extent, Result.Failed<?> failure, boolean isThere) {
+    if (extent.isDiscarded) {
+      buffer.remove(extent);
+      extents.release(extent);
+      extent.copy.close();
+      settle();
+      return false;
+    }
+    buffer.requeue(extent);
+    switch (failure.errno()) {
+      case EBUSY, EREMCHG -> failed(isThere, failure.detail());
+      case ETIMEDOUT -> {
+        extent.window.failed();
+        if (isThere && extent.lengthBytes > MIN_SPLIT_BYTES) {
+          extents.split(extent);
+        }
+        boolean mayHaveMoved = !isThere && !extent.isUnpublished;
+        failed(isThere, failure.detail());
+        return mayHaveMoved;
+      }
+      case EAGAIN, ESTALE -> { // truncated, moved or deleted: only the MRC can tell
+        extent.isUnpublished = false;
+        extent.copy.entry().setState(JournalEntry.State.BUFFERED);
+        isSuspended = true;
+        failed(false, failure.detail());
+      }
+      default -> {
+        extent.window.failed();
+        discard(Optional.of(failure));
+      }
+    }
+    return false;
+  }
+
+  /** Pauses before the next attempt, or gives the writes up. */
+  private void failed(boolean isPeerThere, String detail) {
+    if (!backoff.failed(isPeerThere)) {
+      discard(Optional.of(new Result.Failed<>(Errno.EIO, detail)));
+    }
+  }
+
+  void pauseEnds() {
+    synchronized (this) {
+      backoff.pauseEnds();
+    }
+    pump();
+  }
+
+  private void releaseBarriers(List<Runnable> effects) {
+    for (Iterator<Barrier> i = barriers.iterator(); i.hasNext(); ) {
+      Barrier barrier = i.next();
+      Optional<Result<Done>> outcome = outcome(barrier);
+      if (outcome.isPresent()) {
+        i.remove();
+        // The recall is answered all the same, and other clients may then use the file.
+        isSuspended |=
+            barrier.reason() == Drain.RECALL && outcome.get() instanceof Result.Failed<Done>;
+        if (barrier.reason() == Drain.RECALL && isSuspended) {
+          buffer.revokeTerms();
+        }
+        effects.add(() -> barrier.done().complete(outcome.get()));
+      }
+    }
+  }
+
+  private Optional<Result<Done>> outcome(Barrier barrier) {
+    if (buffer.oldest().filter(e -> e.sequence <= barrier.sequence()).isEmpty()
+        || (barrier.reason().skipsSuspendedWrites()
+            && isSuspended
+            && !buffer.hasInFlight()
+            && isOldestPublished())) {
+      return Optional.of(OK);
+    }
+    if (shared.hasEnded()) {
+      return Optional.of(Result.failed(Errno.EIO, "the client is closed"));
+    }
+    return backoff.hasTimedOut(barrier.sinceNanos())
+        ? Optional.of(
+            Result.failed(
+                Errno.EIO, "earlier writes to file " + open.file() + " have not reached its OSDs"))
+        : Optional.empty();
+  }
+
+  // ---- resuming suspended writes
+
+  private void verify() {
+    long aloneSince = leases.aloneSince(inode);
+    Flush.ask(
+        () -> shared.content().describe(open, 0),
+        answer -> {
+          Optional<FileDescription> toClaim = verified(aloneSince, answer);
+          Flush.ask(
+              () ->
+                  toClaim.isPresent()
+                      ? shared.becomeSoleWriter(open.file(), toClaim.get().attributes())
+                      : CompletableFuture.completedFuture(OK),
+              claimed -> {
+                synchronized (this) {
+                  isVerifying = false;
+                }
+                pump();
+                shared.wakeWriters();
+              });
+        });
+  }
+
+  /** Returns the file if it is unchanged, but this client was not its sole writer throughout. */
+  private synchronized Optional<FileDescription> verified(
+      long aloneSince, Result<FileDescription> answer) {
+    if (!isSuspended || shared.hasEnded()) {
+      return Optional.empty();
+    }
+    if (answer instanceof Result.Failed<FileDescription> failure) {
+      if (failure.errno() == Errno.ENOENT || failure.errno() == Errno.ESTALE) {
+        discard(Optional.empty());
+      } else {
+        failed(false, failure.detail());
+      }
+      return Optional.empty();
+    }
+    FileDescription file = answer.orThrow();
+    if (file.attributes().truncateEpoch() != extents.truncateEpoch()
+        || (isAfterLastWrite(file.attributes().mtime())
+            && shared.keeps(WriteBackRule.VERIFY_AFTER_LOST_TERM))) {
+      discard(
+          Optional.of(
+              new Result.Failed<>(
+                  Errno.EIO, "another client changed the file while this mount had no lease")));
+      return Optional.empty();
+    }
+    long current = leases.tenure(inode);
+    if (leases.areExpected() && (aloneSince == 0 || aloneSince != leases.aloneSince(inode))) {
+      failed(true, "other clients keep recalling the file");
+      return Optional.of(file);
+    }
+    tenure = leases.areExpected() ? current : NO_TENURE;
+    isSuspended = false;
+    return Optional.empty();
+  }
+}

@@ -1,0 +1,76 @@
+package io.troupe.gateway.content;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Limits the buffered data that one OSD has not acknowledged to what it takes in a fraction of a
+ * term, by the measured rate, so that a recall can be answered in time. Thread-safe; no I/O, no
+ * clock.
+ */
+final class WriteWindow {
+  /** A request has about a second before its deadline, and a recall three. */
+  private static final long DRAIN_NANOS = Duration.ofMillis(400).toNanos();
+
+  /** Safe on a link of a few Mbit/s, before any rate is known. */
+  private static final long INITIAL_BYTES = 256 << 10;
+
+  /** A little more than the largest window of an object stream. */
+  private static final long MAX_BYTES = 8 << 20;
+
+  /** A short burst shows the latency of a link but not its bandwidth. */
+  private static final int MAX_EXTRAPOLATION = 4;
+
+  private final List<Runnable> waiting = new ArrayList<>(0);
+  private long limitBytes = INITIAL_BYTES;
+  private long usedBytes;
+
+  /** Whether a write of that size may be buffered at all, at the measured rate. */
+  synchronized boolean admits(long bytes) {
+    return bytes <= limitBytes;
+  }
+
+  /**
+   * Returns false if the window has room; otherwise {@link #takeWaiting} will return the action.
+   */
+  synchronized boolean waitIfFull(Runnable action) {
+    boolean isFull = usedBytes >= limitBytes && usedBytes > 0;
+    if (isFull) {
+      waiting.add(action);
+    }
+    return isFull;
+  }
+
+  /** The writers that should try again: all of them, unless they would have to wait on. */
+  synchronized List<Runnable> takeWaiting(boolean evenIfFull) {
+    if (waiting.isEmpty() || (usedBytes >= limitBytes && limitBytes > 0 && !evenIfFull)) {
+      return List.of();
+    }
+    List<Runnable> taken = List.copyOf(waiting);
+    waiting.clear();
+    return taken;
+  }
+
+  synchronized void add(long bytes) {
+    usedBytes += bytes;
+  }
+
+  synchronized long usedBytes() {
+    return usedBytes;
+  }
+
+  /** The OSD has acknowledged so many bytes, at least, within that time. */
+  synchronized void measured(long bytes, long nanos) {
+    long estimate = bytes * DRAIN_NANOS / Math.max(1, nanos);
+    limitBytes =
+        nanos > DRAIN_NANOS
+            ? Math.min(limitBytes, estimate)
+            : Math.clamp(Math.min(estimate, MAX_EXTRAPOLATION * bytes), limitBytes, MAX_BYTES);
+  }
+
+  /** The OSD has failed a write. Writes are synchronous until one of them has succeeded. */
+  synchronized void failed() {
+    limitBytes = 0;
+  }
+}

@@ -1,0 +1,337 @@
+package io.troupe.gateway.fs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.Transfer;
+import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.content.Drain;
+import io.troupe.gateway.content.FileContent;
+import io.troupe.gateway.content.FileLeases;
+import io.troupe.gateway.content.Flush;
+import io.troupe.gateway.content.Flushing;
+import io.troupe.gateway.content.KeptMemory;
+import io.troupe.gateway.content.OpenInode;
+import io.troupe.gateway.content.Rewrites;
+import io.troupe.gateway.content.Rules;
+import io.troupe.gateway.content.WriteBack;
+import io.troupe.gateway.content.WriteBackRule;
+import io.troupe.gateway.io.BoundedIo;
+import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.io.StripedIo;
+import io.troupe.gateway.journal.VolatileJournalFile;
+import io.troupe.gateway.ports.Mrc;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Test;
+
+/** Which requests buffered writes become, and when. The objects have 4 KiB, on three OSDs. */
+final class WriteBackTest {
+  private static final FileId FILE = new FileId(new VolumeId(new UUID(0, 1)), SimCluster.INODE);
+  private static final int OBJECT = SimCluster.STRIPING.objectSizeBytes();
+  private static final Duration TERM = Duration.ofSeconds(2);
+  private static final Result<Done> OK = Result.ok(Done.DONE);
+
+  private record Sent(OsdId osd, ObjectRequest request, Duration patience) {}
+
+  private final SimTimer sim = new SimTimer(1);
+  private final SimCluster cluster = new SimCluster(sim);
+  private final Retry retry = new Retry(sim, Duration.ofSeconds(30), Duration.ofMinutes(10));
+  private final List<Sent> sent = new ArrayList<>();
+  private final Leases leases = new Leases();
+  private Optional<Errno> refusal = Optional.empty();
+  private boolean hasSpace = true;
+  private boolean syncsWrites;
+
+  private final StripedIo io = new StripedIo(new BoundedIo(this::transfer, retry));
+  private final Mrc mrc = new Mrc(cluster, retry, MetadataDurability.INTERVAL);
+  private final KeptMemory memory = new KeptMemory(8 << 20, retry.limit(), sim);
+  private final Rewrites rewrites = new Rewrites(io, memory);
+  private final Flush flush = new Flush(cluster, mrc, retry, io::isThere, Rules.ALL, rewrites);
+  private final WriteBack writeBack =
+      new WriteBack(
+          new FileContent(mrc, io, retry, sim, rewrites),
+          memory,
+          leases,
+          osd -> hasSpace,
+          EnumSet.allOf(WriteBackRule.class));
+  private final OpenInode open;
+
+  WriteBackTest() {
+    sim.patience = Integer.MAX_VALUE; // no message is late
+    writeBack.useJournal(() -> Optional.of(new VolatileJournalFile()), true);
+    CompletionStage<Result<FileDescription>> described =
+        mrc.ask(FILE.partition(), r -> new VolumeCommand.Describe(FILE.inode(), r));
+    open = flush.opened(FILE, await(described).orThrow());
+  }
+
+  private static final class Leases implements FileLeases {
+    long tenure = 1;
+    boolean isExclusive = true;
+    boolean isClaimed;
+
+    @Override
+    public long tenure(long inode) {
+      return tenure;
+    }
+
+    @Override
+    public long termNumber(long inode) {
+      return tenure;
+    }
+
+    @Override
+    public long termLeftNanos(long inode) {
+      return TERM.toNanos();
+    }
+
+    @Override
+    public long aloneSince(long inode) {
+      return 1;
+    }
+
+    @Override
+    public boolean isExclusive(long inode) {
+      return isExclusive;
+    }
+
+    @Override
+    public boolean isClaimed(long inode) {
+      return isClaimed;
+    }
+
+    @Override
+    public boolean isUnpublished(long inode) {
+      return false;
+    }
+
+    @Override
+    public boolean areExpected() {
+      return true;
+    }
+  }
+
+  private CompletionStage<Result<Transfer>> transfer(
+      OsdId osd, ObjectRequest request, MemorySegment bytes, Duration patience) {
+    sent.add(new Sent(osd, request, patience));
+    return refusal.isPresent()
+        ? CompletableFuture.completedFuture(Result.failed(refusal.get()))
+        : cluster
+            .transfer(osd, request, bytes, patience)
+            .thenApply(
+                r -> r.map(t -> syncsWrites ? new Transfer(t.bytes(), t.incarnation(), 1) : t));
+  }
+
+  private <T> T await(CompletionStage<T> stage) {
+    while (!stage.toCompletableFuture().isDone()) {
+      assertThat(sim.step()).isTrue();
+    }
+    return stage.toCompletableFuture().join();
+  }
+
+  private static MemorySegment bytes(int length, int value) {
+    byte[] bytes = new byte[length];
+    Arrays.fill(bytes, (byte) value);
+    return MemorySegment.ofArray(bytes);
+  }
+
+  private CompletableFuture<Result<Integer>> write(long offset, int length, int value) {
+    return writeBack.write(open, offset, bytes(length, value)).toCompletableFuture();
+  }
+
+  private static Errno errno(Result<?> result) {
+    return ((Result.Failed<?>) result).errno();
+  }
+
+  @Test
+  void writesReturnAtOnceAndKeepAllOsdsOfTheStripeBusy() {
+    for (int object = 0; object < 6; object++) {
+      assertThat(write((long) object * OBJECT, OBJECT, 1)).isCompletedWithValue(Result.ok(OBJECT));
+    }
+
+    assertThat(sent).hasSize(6);
+    assertThat(sent.stream().map(Sent::osd).distinct()).hasSize(3);
+  }
+
+  @Test
+  void adjacentSmallWritesBecomeOneRequest() {
+    for (int i = 0; i < 40; i++) {
+      assertThat(write(i * 100L, 100, i + 1)).isCompleted();
+    }
+
+    sim.run();
+
+    assertThat(sent).extracting(s -> s.request().lengthBytes()).containsExactly(4000);
+    assertThat(cluster.at(3999)).isEqualTo((byte) 40);
+  }
+
+  @Test
+  void anOverwriteIsSentWhenTheEarlierWriteIsAcknowledged() {
+    assertThat(write(0, OBJECT, 1)).isCompleted();
+    assertThat(write(0, OBJECT, 2)).isCompleted();
+    assertThat(sent).hasSize(1);
+
+    sim.run();
+
+    assertThat(cluster.at(0)).isEqualTo((byte) 2);
+  }
+
+  @Test
+  void aWriterWaitsWhileTheWindowOfItsOsdIsFull() {
+    List<CompletableFuture<Result<Integer>>> writes = new ArrayList<>();
+    for (int object = 0; object < 300; object++) {
+      writes.add(write((long) object * OBJECT, OBJECT, 1));
+    }
+    assertThat(writes).filteredOn(CompletableFuture::isDone).hasSize(3 * 32);
+
+    sim.run();
+
+    assertThat(writes).allMatch(write -> write.join().equals(Result.ok(OBJECT)));
+    assertThat(sent).hasSize(300);
+  }
+
+  @Test
+  void aWriteWaitsForItsOsdIfOthersHaveTheFileOpenOrTheOsdIsNearlyFull() {
+    leases.isExclusive = false;
+    assertThat(write(0, 10, 1)).isNotDone();
+    sim.run();
+
+    leases.isExclusive = true;
+    hasSpace = false;
+    assertThat(write(10, 10, 1)).isNotDone();
+  }
+
+  @Test
+  void theMrcLearnsNoSizeWhoseDataIsBuffered() {
+    refusal = Optional.of(Errno.EBUSY);
+    assertThat(write(0, OBJECT, 1)).isCompleted();
+
+    await(flush.of(open, Flushing.REPORT));
+    assertThat(cluster.size).isZero();
+
+    refusal = Optional.empty();
+    assertThat(await(flush.of(open, Flushing.FSYNC))).isEqualTo(OK);
+    assertThat(cluster.size).isEqualTo(OBJECT);
+    assertThat(cluster.durableAt(0)).isEqualTo((byte) 1);
+  }
+
+  @Test
+  void theNextWriteReportsAnErrorOnce() {
+    refusal = Optional.of(Errno.ENOSPC);
+    assertThat(write(0, OBJECT, 1)).isCompletedWithValue(Result.ok(OBJECT));
+    refusal = Optional.empty();
+
+    assertThat(errno(await(write(OBJECT, 10, 1)))).isEqualTo(Errno.ENOSPC);
+    assertThat(open.content().sizeBytes()).isZero();
+    assertThat(await(write(0, 10, 1))).isEqualTo(Result.ok(10));
+  }
+
+  @Test
+  void anFsyncTimesOutButTheDataSurvivesALongerOutage() {
+    refusal = Optional.of(Errno.ETIMEDOUT);
+    assertThat(write(0, OBJECT, 1)).isCompleted();
+
+    assertThat(errno(await(flush.of(open, Flushing.FSYNC)))).isEqualTo(Errno.EIO);
+    refusal = Optional.empty();
+
+    assertThat(open.withWriteError(await(flush.of(open, Flushing.FSYNC)))).isEqualTo(OK);
+    assertThat(cluster.durableAt(0)).isEqualTo((byte) 1);
+  }
+
+  @Test
+  void theDeadlineOfAWriteLiesWithinTheTerm() {
+    assertThat(write(0, OBJECT, 1)).isCompleted();
+
+    // A request may wait that long in the queue, and as long again at the OSD.
+    assertThat(sent.getFirst().patience().multipliedBy(2)).isLessThanOrEqualTo(TERM);
+  }
+
+  @Test
+  void afterALostTermTheWritesGoToAnUnchangedFile() {
+    assertThat(write(0, 10, 1)).isCompleted();
+    leases.tenure++;
+
+    assertThat(open.withWriteError(await(open.drain(Drain.SYNC)))).isEqualTo(OK);
+    assertThat(cluster.at(0)).isEqualTo((byte) 1);
+  }
+
+  @Test
+  void afterALostTermTheWritesOfAnotherClientStay() {
+    refusal = Optional.of(Errno.ETIMEDOUT);
+    assertThat(write(0, OBJECT, 1)).isCompleted();
+    sim.pass(Duration.ofSeconds(4));
+    VolumeFileSystem other = cluster.client(retry, MetadataDurability.ALWAYS);
+    long handle = await(other.open(SimCluster.INODE, false)).orThrow().handle();
+    await(other.write(handle, 0, bytes(10, 2), false)).orThrow();
+    await(other.fsync(handle)).orThrow();
+    leases.tenure++;
+    refusal = Optional.empty();
+
+    assertThat(errno(open.withWriteError(await(flush.of(open, Flushing.FSYNC)))))
+        .isEqualTo(Errno.EIO);
+    assertThat(cluster.at(0)).isEqualTo((byte) 2);
+    assertThat(cluster.size).isEqualTo(10);
+  }
+
+  @Test
+  void theCloseOfASmallNewFileDoesNotWaitForItsOsd() {
+    leases.isClaimed = true;
+    refusal = Optional.of(Errno.EBUSY);
+    assertThat(write(0, 100, 1)).isCompleted();
+
+    assertThat(await(flush.close(open))).isEqualTo(OK);
+    assertThat(cluster.at(0)).isZero();
+
+    refusal = Optional.empty();
+    assertThat(await(flush.afterClose(open))).isEqualTo(OK);
+    assertThat(cluster.at(0)).isEqualTo((byte) 1);
+    assertThat(open.isClean()).isTrue();
+  }
+
+  @Test
+  void aSmallWriteCarriesTheSyncOfItsFsync() {
+    syncsWrites = true;
+    assertThat(write(0, 100, 1)).isCompleted();
+
+    assertThat(await(flush.of(open, Flushing.FSYNC))).isEqualTo(OK);
+
+    assertThat(sent).extracting(s -> s.request().syncs()).containsExactly(true);
+    assertThat(cluster.size).isEqualTo(100);
+    assertThat(open.isClean()).isTrue();
+  }
+
+  @Test
+  void anOsdThatIgnoresTheSyncOfAWriteGetsASeparateOne() {
+    assertThat(write(0, 100, 1)).isCompleted();
+
+    assertThat(await(flush.of(open, Flushing.FSYNC))).isEqualTo(OK);
+
+    assertThat(cluster.durableAt(0)).isEqualTo((byte) 1);
+  }
+
+  @Test
+  void theCloseOfALargeFileWaitsForItsOsds() {
+    leases.isClaimed = true;
+    assertThat(write(100_000, 100, 1)).isCompleted();
+
+    assertThat(await(flush.close(open))).isEqualTo(OK);
+
+    assertThat(cluster.at(100_000)).isEqualTo((byte) 1);
+  }
+}
