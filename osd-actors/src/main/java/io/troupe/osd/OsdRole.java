@@ -19,6 +19,7 @@ import io.troupe.osd.access.Capabilities;
 import io.troupe.osd.move.ClusterMrcs;
 import io.troupe.osd.move.Emptying;
 import io.troupe.osd.names.DamagedFiles;
+import io.troupe.osd.persistence.ReplicaJournal;
 import io.troupe.osd.replica.Elsewhere;
 import io.troupe.osd.replica.ObjectTask;
 import io.troupe.osd.replica.ReplicaEntity;
@@ -78,6 +79,7 @@ public final class OsdRole implements AutoCloseable {
   private final Path objects;
   private final OsdId osd;
   private final OsdSettings settings;
+  private final ReplicaJournal journal;
   private final ObjectStore store;
   private final Executor disk;
   private final Scrubber scrubber;
@@ -101,12 +103,14 @@ public final class OsdRole implements AutoCloseable {
       Path objects,
       OsdId osd,
       OsdSettings settings,
+      ReplicaJournal journal,
       ObjectStore store,
       Executor disk) {
     this.system = system;
     this.objects = objects;
     this.osd = osd;
     this.settings = settings;
+    this.journal = journal;
     this.store = store;
     this.disk = disk;
     this.scrubber = new Scrubber(settings.scrubInterval(), Clock.systemUTC(), damaged::found);
@@ -121,15 +125,17 @@ public final class OsdRole implements AutoCloseable {
    */
   public static OsdRole open(ActorSystem<?> system, Path objects, OsdId osd) throws IOException {
     OsdSettings settings = OsdSettings.of(system.settings().config().getConfig("troupe.osd"));
+    ReplicaJournal journal = new ReplicaJournal(system);
     ObjectStore store =
         ObjectStore.open(
             objects,
             LsmStores.get(system).store(),
+            journal.local(),
             osd,
             new ObjectStore.Sizes(
                 settings.segmentBytes(), settings.reserveBytes(), settings.blockMapCacheBytes()));
     Executor disk = system.dispatchers().lookup(DispatcherSelector.fromConfig(DISPATCHER));
-    OsdRole role = new OsdRole(system, objects, osd, settings, store, disk);
+    OsdRole role = new OsdRole(system, objects, osd, settings, journal, store, disk);
     CoordinatedShutdown.get(system)
         .addTask(
             CoordinatedShutdown.PhaseBeforeActorSystemTerminate(),
@@ -216,6 +222,7 @@ public final class OsdRole implements AutoCloseable {
         new OsdSets(
             objects.resolve("sets"),
             LsmStores.get(system).store(),
+            journal,
             registry,
             entities,
             client,

@@ -19,6 +19,7 @@ import io.troupe.lsm.group.GroupStart;
 import io.troupe.lsm.group.GroupStore;
 import io.troupe.lsm.replicated.MemberId;
 import io.troupe.osd.OsdSettings;
+import io.troupe.osd.persistence.ReplicaJournal;
 import io.troupe.osd.replica.Elsewhere;
 import io.troupe.osd.replica.ReplicaEntity;
 import io.troupe.osd.store.Extract;
@@ -86,6 +87,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
   private final Path directory;
   private final NodeId self;
   private final Store records;
+  private final ReplicaJournal journal;
   private final Registry registry;
   private final Entities entities;
   private final ObjectStreamClient streams;
@@ -138,6 +140,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
   public OsdSets(
       Path directory,
       Store records,
+      ReplicaJournal journal,
       Registry registry,
       Entities entities,
       ObjectStreamClient streams,
@@ -150,6 +153,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
     this.directory = directory;
     this.self = registry.self();
     this.records = records;
+    this.journal = journal;
     this.registry = registry;
     this.entities = entities;
     this.streams = streams;
@@ -491,6 +495,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
               self,
               group,
               records,
+              journal,
               disk(set),
               new StreamCopies(set, group, registry, entities, streams),
               new ObjectStore.Sizes(

@@ -10,12 +10,14 @@ import io.troupe.actors.stream.Referral;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.replicated.MemberId;
+import io.troupe.osd.persistence.ReplicaJournal;
 import io.troupe.osd.replica.ReplicaEntity;
 import io.troupe.osd.store.BlockDisk;
 import io.troupe.osd.store.Extract;
 import io.troupe.osd.store.FileObjects;
 import io.troupe.osd.store.ObjectStore;
 import io.troupe.osd.store.Ranking;
+import io.troupe.osd.store.Records;
 import io.troupe.osd.store.Scrubber;
 import io.troupe.osd.store.StoreFailure;
 import io.troupe.sharding.group.Group;
@@ -108,6 +110,7 @@ final class ServedSet {
       NodeId self,
       Group group,
       Store records,
+      ReplicaJournal journal,
       BlockDisk disk,
       Copies copies,
       ObjectStore.Sizes sizes,
@@ -122,7 +125,7 @@ final class ServedSet {
     this.entities = entities;
     this.tenure = new SetTenure("set " + set, group);
     this.own = ByteBuffer.allocate(Long.BYTES).putLong(0, new SecureRandom().nextLong()).array();
-    GroupRecords all = new GroupRecords(set, records, group, tenure);
+    Records all = journal.ofSet(set, new GroupRecords(set, records, group, tenure));
     this.notes = new SetNotes(all);
     CopiedDisk copied = new CopiedDisk(disk, copies, notes, PAUSE, () -> !tenure.isOver(), fails);
     this.disk = copied;

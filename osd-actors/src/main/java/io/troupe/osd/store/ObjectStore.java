@@ -164,9 +164,19 @@ public final class ObjectStore implements AutoCloseable {
    */
   public static ObjectStore open(Path directory, Store index, OsdId osd, Sizes sizes)
       throws IOException {
+    return open(directory, index, Records.of(index), osd, sizes);
+  }
+
+  /**
+   * As {@link #open(Path, Store, OsdId, Sizes)}, with another way to commit.
+   *
+   * @param records reads from the given LSM store, and commits to it
+   */
+  public static ObjectStore open(
+      Path directory, Store index, Records records, OsdId osd, Sizes sizes) throws IOException {
     List<Loss> given = index.losses("osd.");
     ObjectStore store =
-        open(osd, Records.of(index), GivenUp.objects(given), FileBlockDisk.in(directory), sizes);
+        open(osd, records, GivenUp.objects(given), FileBlockDisk.in(directory), sizes);
     index.resolveLosses("osd.", given); // the store has noted them itself
     return store;
   }

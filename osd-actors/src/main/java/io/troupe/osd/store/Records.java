@@ -43,7 +43,8 @@ public interface Records {
    * Commits a batch; visible from then on. Batches take effect in the order of the calls, and a
    * loss of power takes none without those after it. Never blocks.
    *
-   * @return its number, greater than those before; fails with {@link StoreException}
+   * @return its number, greater than those of commits that completed before the call; fails with
+   *     {@link StoreException}
    */
   CompletionStage<Long> commit(WriteBatch batch, Durability durability);
 

@@ -28,4 +28,22 @@ public interface CommitRoute {
     return CompletableFuture.failedFuture(
         new UnsupportedOperationException("this route does not know epochs"));
   }
+
+  /**
+   * The index that holds the durable states of this route's ids. A group whose key ranges are fixed
+   * names one of its own indices, in which nothing else may use a persistence id as its key. The
+   * queries do not see states in another index than the default one.
+   */
+  default String stateIndex() {
+    return StateIndices.STATES;
+  }
+
+  /**
+   * Whether the plugin reads this route's durable states on the calling thread instead of on its
+   * read dispatcher. That saves a thread switch before each write. It suits a few states that are
+   * written so often that they stay in memory.
+   */
+  default boolean readsStateInline() {
+    return false;
+  }
 }

@@ -54,7 +54,7 @@ public final class LsmDurableStateStore
 
   /**
    * @param revision one more than that of the state before; 1 for the first
-   * @return fails with an {@link IllegalStateException} when it is another, and with what the
+   * @return fails with an {@link RevisionConflictException} when it is another, and with what the
    *     serializer throws when the value cannot be serialized
    */
   @Override

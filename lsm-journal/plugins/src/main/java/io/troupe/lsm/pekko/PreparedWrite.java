@@ -27,7 +27,10 @@ record PreparedWrite(String persistenceId, List<Event> events, RecordBatch chang
       }
       byte[] record =
           format.encode(
-              repr, Fenced.payloadOf(event), tags, repr.timestamp() == 0 ? now : repr.timestamp());
+              repr,
+              WithChanges.payloadOf(event),
+              tags,
+              repr.timestamp() == 0 ? now : repr.timestamp());
       changes.takes((long) id.length + record.length);
       events.add(new Event(repr.sequenceNr(), Keys.numbered(id, repr.sequenceNr()), record, tags));
       changes.add(event);

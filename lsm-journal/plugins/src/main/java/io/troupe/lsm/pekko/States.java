@@ -1,5 +1,6 @@
 package io.troupe.lsm.pekko;
 
+import io.troupe.lsm.Index;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.pekko.StateFormat.Head;
@@ -13,6 +14,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
+import java.util.function.Supplier;
 import org.apache.pekko.persistence.state.exception.DeleteRevisionException;
 
 /**
@@ -62,18 +64,27 @@ final class States {
     return turns.take(
         id,
         () -> {
-          boolean routed = routes.of(id).isPresent();
-          return CompletableFuture.supplyAsync(() -> read(id, routed), blocking);
+          Optional<CommitRoute> route = routes.of(id);
+          return reading(route, () -> read(id, route));
         });
   }
 
-  private Stored read(String id, boolean routed) {
+  private <T> CompletionStage<T> reading(Optional<CommitRoute> route, Supplier<T> read) {
+    boolean inline = route.isPresent() && route.get().readsStateInline();
+    return CompletableFuture.supplyAsync(read, inline ? Runnable::run : blocking);
+  }
+
+  private Index indexOf(Optional<CommitRoute> route) {
+    return route.isPresent() ? store.index(route.get().stateIndex()) : indices.states();
+  }
+
+  private Stored read(String id, Optional<CommitRoute> route) {
     Stored stored =
         store
-            .get(indices.states(), Keys.plain(id))
+            .get(indexOf(route), Keys.plain(id))
             .map(record -> format.decode(id, record))
             .orElse(new Stored(Head.NONE, 0, Optional.empty()));
-    if (!routed) {
+    if (route.isEmpty()) {
       heads.put(id, stored.head());
     }
     return stored;
@@ -92,7 +103,7 @@ final class States {
               revision,
               tag,
               System.currentTimeMillis(),
-              Optional.of(format.payload(Fenced.payloadOf(value))));
+              Optional.of(format.payload(WithChanges.payloadOf(value))));
       changes.add(value);
     } catch (Exception e) {
       return CompletableFuture.failedFuture(e);
@@ -103,7 +114,7 @@ final class States {
             head.revision() + 1 == revision
                 ? commit(id, route, head, new Head(revision, 0, tag), record, changes)
                 : CompletableFuture.failedFuture(
-                    new IllegalStateException(refusal("write", id, head, revision))));
+                    new RevisionConflictException(refusal("write", id, head, revision))));
   }
 
   /** Removes the value; the revision goes on, and readers of changes see the deletion. */
@@ -138,7 +149,7 @@ final class States {
     return withHead(
         id,
         (route, head) -> {
-          WriteBatch batch = new WriteBatch().delete(indices.states(), Keys.plain(id));
+          WriteBatch batch = new WriteBatch().delete(indexOf(route), Keys.plain(id));
           withoutEntries(batch, head);
           return route.isPresent()
               ? route.get().commit(batch.reclaiming()).thenAccept(sequence -> {})
@@ -158,14 +169,14 @@ final class States {
                   Optional<Head> known = route.isPresent() ? Optional.empty() : heads.get(id);
                   return known
                       .map(head -> (CompletionStage<Head>) CompletableFuture.completedFuture(head))
-                      .orElseGet(() -> CompletableFuture.supplyAsync(() -> head(id), blocking))
+                      .orElseGet(() -> reading(route, () -> head(id, route)))
                       .thenCompose(head -> write.apply(route, head));
                 }));
   }
 
-  private Head head(String id) {
+  private Head head(String id, Optional<CommitRoute> route) {
     return store
-        .get(indices.states(), Keys.plain(id))
+        .get(indexOf(route), Keys.plain(id))
         .map(record -> StateFormat.head(id, record))
         .orElse(Head.NONE);
   }
@@ -178,11 +189,11 @@ final class States {
       byte[] record,
       RecordBatch changes) {
     if (route.isPresent()) {
-      WriteBatch batch = batch(id, before, unnumbered, record, changes);
+      WriteBatch batch = batch(id, route, before, unnumbered, record, changes);
       return RecordBatch.commit(route.get(), batch, List.of(changes)).thenAccept(sequence -> {});
     }
     if (!indexed) {
-      WriteBatch batch = batch(id, before, unnumbered, record, changes);
+      WriteBatch batch = batch(id, route, before, unnumbered, record, changes);
       return settled(id, unnumbered, store.commit(batch, changes.durability()));
     }
     Head[] numbered = {unnumbered};
@@ -191,14 +202,20 @@ final class States {
             1,
             ordinal -> {
               numbered[0] = new Head(unnumbered.revision(), ordinal, unnumbered.tag());
-              return batch(id, before, numbered[0], record, changes);
+              return batch(id, route, before, numbered[0], record, changes);
             },
             changes.durability(),
             () -> raise(unnumbered.tag()));
     return settled(id, numbered[0], commit);
   }
 
-  private WriteBatch batch(String id, Head before, Head head, byte[] record, RecordBatch changes) {
+  private WriteBatch batch(
+      String id,
+      Optional<CommitRoute> route,
+      Head before,
+      Head head,
+      byte[] record,
+      RecordBatch changes) {
     WriteBatch batch = new WriteBatch();
     byte[] plain = Keys.plain(id);
     withoutEntries(batch, before);
@@ -209,7 +226,7 @@ final class States {
         batch.put(indices.tags(), Keys.numbered(head.tag(), head.ordinal()), plain);
       }
     }
-    batch.put(indices.states(), plain, record);
+    batch.put(indexOf(route), plain, record);
     changes.addTo(batch);
     return batch;
   }
