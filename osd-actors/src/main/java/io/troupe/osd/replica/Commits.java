@@ -83,6 +83,9 @@ final class Commits {
   /** A sync is due without anybody asking for it. */
   private boolean syncDue;
 
+  /** The staged blocks have been in the index for a sync interval. */
+  private boolean destageDue;
+
   /** The last commit found no room for its index records. */
   private boolean noRoom;
 
@@ -109,6 +112,7 @@ final class Commits {
     this.requests = requests;
     this.moving = moving;
     this.writes = writes;
+    objects.allowStaging();
   }
 
   // ---- what may go on beside one
@@ -182,6 +186,7 @@ final class Commits {
   /** The time has passed that was asked for. */
   void due() {
     timerRuns = false;
+    destageDue |= !paused && objects.hasStagedBlocks();
     paused = false;
     syncDue = stopping || objects.isDirty();
   }
@@ -189,7 +194,8 @@ final class Commits {
   /** Begins what is next, if it may, and sees to it that a sync comes sooner or later. */
   void goOn() {
     beginNext();
-    if (objects.isDirty() && !timerRuns && !ended) {
+    boolean hasWork = objects.isDirty() || (objects.hasStagedBlocks() && !stopping);
+    if (hasWork && !timerRuns && !ended) {
       wakeAfter(stopping ? STOP_RETRY : settings.syncInterval());
     }
   }
@@ -226,6 +232,11 @@ final class Commits {
   private void beginNext() {
     if (underWay != null || ended || paused || beginMove()) {
       return;
+    }
+    if (destageDue && !stopping && requests.reads() == 0) {
+      destageDue = false;
+      objects.destage();
+      syncDue |= objects.isDirty();
     }
     // Others may go on with it, but for what waits here for it.
     boolean clears = objects.isToBeCleared() && !(stopping && requests.waiting() == 0);

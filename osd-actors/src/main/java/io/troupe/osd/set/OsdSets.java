@@ -511,6 +511,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
               scrubber,
               pace);
       serving.tellRanksWhen(() -> registry.view().protocol() >= Protocol.REWRITES);
+      serving.stageSyncsWhen(() -> registry.view().protocol() >= Protocol.BULK_TRANSFERS);
       served.put(set, serving);
       LOG.info("set={} epoch={} event=serves", set, serving.tenure().epoch().number());
     } catch (IOException e) {

@@ -164,6 +164,11 @@ final class ServedSet {
     store.ranking().tellWhen(allKnow);
   }
 
+  /** See {@link ObjectStore#stageSyncsWhen}. */
+  void stageSyncsWhen(BooleanSupplier isFormatKnown) {
+    store.stageSyncsWhen(isFormatKnown);
+  }
+
   SetTenure tenure() {
     return tenure;
   }

@@ -3,9 +3,11 @@ package io.troupe.osd.store;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
+import java.util.BitSet;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Where the blocks of one object lie, and their checksums; the value of the object index. Not
@@ -21,14 +23,16 @@ import java.util.TreeMap;
  * bytes are in a record of {@link InlineBlocks}, and their checksums are those of these bytes.
  * Blocks of segment 0, which there is not, are lost: an error until they are written whole. Format
  * 3 is format 2 with the truncate epoch (i32) in which the object began behind the format; it is
- * written of files that were truncated, so that {@link Cuts} tell what they cut off. In all formats
- * {@link ZeroBlocks} may follow the runs.
+ * written of files that were truncated, so that {@link Cuts} tell what they cut off. Format 4 is
+ * format 3 of a staged object, in which each inline block has a record of its own (see {@link
+ * Inlining}). In all formats {@link ZeroBlocks} may follow the runs.
  */
 final class BlockMap {
   static final int BLOCK_BYTES = 4096;
   private static final byte FORMAT = 1;
   private static final byte FORMAT_WITH_INLINE = 2;
   private static final byte FORMAT_WITH_EPOCH = 3;
+  private static final byte FORMAT_STAGED = 4;
   private static final int INLINE_SEGMENT = -1;
 
   /** No segment has this number: what was there is gone for good. */
@@ -64,6 +68,12 @@ final class BlockMap {
   /** The index may have a record of inline blocks that this map does not have any more. */
   private boolean mayHaveInlineRecord;
 
+  /** Each inline block has a record of its own. Meaningless while no block is inline. */
+  private boolean staged;
+
+  /** Absent for most maps, which were never staged. */
+  private @Nullable StagedChanges stagedChanges;
+
   /** An object that was cut off and is written again begins anew. */
   private int begunIn;
 
@@ -85,6 +95,7 @@ final class BlockMap {
     map.cutOff = new Runs();
     gone.addStoredTo(map.cutOff);
     map.mayHaveInlineRecord = gone.mayHaveInlineRecord;
+    gone.stagedRecords().stream().forEach(map::stagedRecordChanged);
     map.doubt = gone.doubt; // it may have been written again, and that be lost
     return map;
   }
@@ -212,6 +223,54 @@ final class BlockMap {
     return mayHaveInlineRecord;
   }
 
+  /** Whether there are inline blocks, and each of them has a record of its own. */
+  boolean isStaged() {
+    return staged && hasInline();
+  }
+
+  /** Gives each inline block a record of its own with the next commit. */
+  void stage() {
+    if (!staged) {
+      staged = true;
+      inline.keySet().forEach(this::stagedRecordChanged);
+    }
+  }
+
+  /** The blocks whose staged record the next commit must write or delete. */
+  BitSet changedStagedRecords() {
+    return stagedChanges == null ? new BitSet() : stagedChanges.pending();
+  }
+
+  /** All blocks for which the index may have a staged record. */
+  BitSet stagedRecords() {
+    BitSet blocks = changedStagedRecords();
+    for (int b = 0; staged && b < locations.length; b++) {
+      if (isInline(b)) {
+        blocks.set(b);
+      }
+    }
+    return blocks;
+  }
+
+  private void stagedRecordChanged(int block) {
+    if (stagedChanges == null) {
+      stagedChanges = new StagedChanges();
+    }
+    stagedChanges.add(block);
+  }
+
+  /** Releases the bytes and the record of a block that is about to be replaced, if it is inline. */
+  private void dropInline(int block) {
+    if (locations[block] == INLINE) {
+      if (!inline.isEmpty()) {
+        inline.remove(block);
+      }
+      if (staged) {
+        stagedRecordChanged(block);
+      }
+    }
+  }
+
   long location(int block) {
     return block >= locations.length ? HOLE : locations[block];
   }
@@ -258,6 +317,8 @@ final class BlockMap {
     copy.fresh = fresh.clone();
     copy.inline = inline.isEmpty() ? inline : new TreeMap<>(inline);
     copy.mayHaveInlineRecord = mayHaveInlineRecord;
+    copy.staged = staged;
+    changedStagedRecords().stream().forEach(copy::stagedRecordChanged);
     copy.begunIn = begunIn;
     copy.cutOff = cutOff;
     copy.doubt = doubt;
@@ -266,7 +327,11 @@ final class BlockMap {
 
   /** Lets a block be inline; the bytes are not to be changed any more. */
   void setInline(int block, byte[] bytes, int checksum) {
+    staged = isStaged();
     set(block, INLINE, checksum);
+    if (staged) {
+      stagedRecordChanged(block);
+    }
     if (inline.isEmpty()) {
       inline = new TreeMap<>();
     }
@@ -287,9 +352,7 @@ final class BlockMap {
       throw new IllegalArgumentException("block " + block + " of an object of at most 1 MiB");
     }
     reach(block + 1);
-    if (locations[block] == INLINE && !inline.isEmpty()) {
-      inline.remove(block);
-    }
+    dropInline(block);
     locations[block] = location;
     checksums[block] = checksum;
     zeroBlocks = zeroBlocks.with(block, ZeroBlocks.Kind.UNKNOWN);
@@ -299,9 +362,7 @@ final class BlockMap {
   /** Lets a block read as zeros, and take no space. */
   void makeHole(int block) {
     if (block < locations.length) {
-      if (locations[block] == INLINE && !inline.isEmpty()) {
-        inline.remove(block);
-      }
+      dropInline(block);
       locations[block] = HOLE;
       checksums[block] = 0;
       zeroBlocks = zeroBlocks.with(block, ZeroBlocks.Kind.UNKNOWN);
@@ -323,13 +384,13 @@ final class BlockMap {
   /** Makes a hole of all blocks from this one on. */
   void cut(int firstBlock) {
     if (firstBlock < locations.length) {
+      for (int b = firstBlock; b < locations.length; b++) {
+        dropInline(b);
+      }
       locations = Arrays.copyOf(locations, firstBlock);
       checksums = Arrays.copyOf(checksums, firstBlock);
       zeroBlocks = zeroBlocks.cut(firstBlock);
       fresh = Arrays.copyOf(fresh, firstBlock);
-      if (!inline.isEmpty()) {
-        inline.keySet().removeIf(b -> b >= firstBlock);
-      }
     }
   }
 
@@ -370,8 +431,18 @@ final class BlockMap {
 
   /** From now on no block may be overwritten in place: the index is about to know them. */
   void seal() {
-    mayHaveInlineRecord |= !inline.isEmpty();
+    mayHaveInlineRecord |= !staged && !inline.isEmpty();
     Arrays.fill(fresh, false);
+    if (stagedChanges != null) {
+      stagedChanges.beginCommit();
+    }
+  }
+
+  /** The commit for which the map was last sealed has succeeded. */
+  void committed() {
+    if (stagedChanges != null) {
+      stagedChanges.committed();
+    }
   }
 
   /** All blocks in segments. */
@@ -425,10 +496,13 @@ final class BlockMap {
       blocks += n;
       i += n;
     }
+    boolean isStaged = isStaged();
     ByteBuffer out =
         ByteBuffer.allocate(
-            (withEpoch ? 7 : 3) + runs * 12 + blocks * 4 + zeroBlocks.encodedBytes());
-    if (withEpoch) {
+            (withEpoch || isStaged ? 7 : 3) + runs * 12 + blocks * 4 + zeroBlocks.encodedBytes());
+    if (isStaged) {
+      out.put(FORMAT_STAGED).putInt(withEpoch ? begunIn : 0);
+    } else if (withEpoch) {
       out.put(FORMAT_WITH_EPOCH).putInt(begunIn);
     } else {
       out.put(hasInline() ? FORMAT_WITH_INLINE : FORMAT);
@@ -463,10 +537,10 @@ final class BlockMap {
   /** Visits the runs of a record; returns the epoch in which the object began, or 0. */
   private static int visit(ByteBuffer in, RecordVisitor each) {
     byte format = in.get();
-    if (format != FORMAT && format != FORMAT_WITH_INLINE && format != FORMAT_WITH_EPOCH) {
+    if (format < FORMAT || format > FORMAT_STAGED) {
       throw new IllegalStateException("object record has format " + format);
     }
-    int epoch = format == FORMAT_WITH_EPOCH ? in.getInt() : 0;
+    int epoch = format >= FORMAT_WITH_EPOCH ? in.getInt() : 0;
     for (int runs = Short.toUnsignedInt(in.getShort()); runs > 0; runs--) {
       int first = Short.toUnsignedInt(in.getShort());
       int n = Short.toUnsignedInt(in.getShort());
@@ -496,6 +570,7 @@ final class BlockMap {
     int[] blocks = {0};
     int epoch = visit(ByteBuffer.wrap(value), (first, n, s, b, checksums) -> blocks[0] = first + n);
     BlockMap map = begin(epoch);
+    map.staged = value[0] == FORMAT_STAGED;
     map.reach(blocks[0]);
     ByteBuffer in = ByteBuffer.wrap(value);
     int ignored = visit(in, map::add);
@@ -509,14 +584,18 @@ final class BlockMap {
       locations[first + k] = isInline ? INLINE : location(segment, block + k);
       checksums[first + k] = sums.getInt();
     }
-    mayHaveInlineRecord |= isInline;
+    mayHaveInlineRecord |= isInline && !staged;
   }
 
-  /** The same with the record of its inline blocks; others in there are not its own. */
+  /** Adds the bytes in a record of inline blocks; others in there are not its own. */
   BlockMap with(byte[] inlineRecord) {
     Map<Integer, byte[]> found = InlineBlocks.decode(inlineRecord);
     found.keySet().removeIf(b -> !isInline(b));
-    inline = found;
+    if (inline.isEmpty()) {
+      inline = found;
+    } else {
+      inline.putAll(found);
+    }
     return this;
   }
 }

@@ -7,12 +7,15 @@ import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Puts the bytes of writes into blocks: in place where only this run knows them, else into new ones
  * or into the index. A write that finds no room leaves nothing behind. For one thread at a time.
  */
 final class BlockWriter {
+  private static final Logger LOG = LoggerFactory.getLogger(BlockWriter.class);
   private static final int BLOCK = BlockMap.BLOCK_BYTES;
 
   /** Whole blocks that are to lie behind each other in the object. */
@@ -62,14 +65,34 @@ final class BlockWriter {
     int first = offset / BLOCK;
     int last = (offset + length - 1) / BLOCK;
     try (Arena arena = Arena.ofConfined()) {
-      if (inlining.accepts(map, first, last)) {
+      if (inlining.accepts(object, map, first, last)) {
+        inlining.beforeWrite(map);
         writeInline(object, map, pieces(arena, object, map, offset, data));
+        inlining.stageIfNeeded(object, map);
         return;
       }
       moveToSegments(object, map);
       store(object, map, pieces(arena, object, map, offset, data));
     }
+    destage(); // the next sync forces a segment anyway
     store.segments().written();
+  }
+
+  /**
+   * Moves the inline blocks of all staged objects to segments. An object that cannot be moved stays
+   * in the index, where it is just as durable, until it is written again.
+   */
+  void destage() {
+    for (long object : inlining.takeStaged()) {
+      try {
+        BlockMap map = maps.get(object);
+        if (map.isStaged()) {
+          moveToSegments(object, map);
+        }
+      } catch (StoreFailure e) {
+        LOG.debug("{} event=not-destaged cause=\"{}\"", blocks.name(object), e.getMessage());
+      }
+    }
   }
 
   /**

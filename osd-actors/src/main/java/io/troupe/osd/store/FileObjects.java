@@ -241,6 +241,28 @@ public final class FileObjects {
     writer.punch(object, offset, length);
   }
 
+  /**
+   * Lets syncs of up to 64 KiB go wholly through the log, if the store {@linkplain
+   * ObjectStore#stageSyncsWhen permits it}. The owner must then call {@link #destage} periodically
+   * while the file {@link #hasStagedBlocks}.
+   */
+  public void allowStaging() {
+    inlining.allowStaging();
+  }
+
+  /** Whether blocks wait in the index to be moved to a segment. */
+  public boolean hasStagedBlocks() {
+    return inlining.hasStaged();
+  }
+
+  /**
+   * Moves the staged blocks to segments. The content stays the same, but this counts as a write: no
+   * read may run beside it, and the next {@link #sync} commits it.
+   */
+  public void destage() {
+    writer.destage();
+  }
+
   // ---- commits
 
   /** Whether {@link #sync} would have anything to do. */
@@ -271,6 +293,11 @@ public final class FileObjects {
     underWay = new Commit.Sync();
     IndexChange change = IndexChange.of(file, Optional.empty());
     Set<Integer> segments = takeUnsaved(change, record);
+    if (durability != Durability.SYNC
+        && change.puts().size() > Inlining.Limits.WITH_STAGING.ofSync()) {
+      inlining
+          .appended(); // a stream of scattered writes that nobody syncs gains nothing from the log
+    }
     return store.syncer().submit(segments, change, false, possible);
   }
 
@@ -518,6 +545,7 @@ public final class FileObjects {
         uncleared = cleared.below();
         store.segments().free(cleared.freed());
         if (after.isDeleted()) {
+          var unused = inlining.takeStaged();
           store.sweep().deleted();
         }
       }
@@ -573,6 +601,7 @@ public final class FileObjects {
   public void leave() {
     if (!left) {
       left = true;
+      var unused = inlining.takeStaged();
       if (underWay != null || isDirty()) {
         abandon();
       }

@@ -2,6 +2,7 @@ package io.troupe.osd.store;
 
 import io.troupe.actors.id.FileId;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,6 +18,7 @@ import java.util.Optional;
  * @param inlinePuts records of {@link InlineBlocks} by object
  * @param deletes objects whose block maps go
  * @param inlineDeletes objects whose inline blocks go
+ * @param staged records of single inline blocks
  */
 record IndexChange(
     FileId file,
@@ -25,7 +27,14 @@ record IndexChange(
     Map<Long, byte[]> puts,
     Map<Long, byte[]> inlinePuts,
     List<Long> deletes,
-    List<Long> inlineDeletes) {
+    List<Long> inlineDeletes,
+    List<StagedBlock> staged) {
+  /**
+   * The record of one block of a staged object.
+   *
+   * @param value encoded by {@link InlineBlocks}; absent if the record is deleted
+   */
+  record StagedBlock(long object, int block, Optional<byte[]> value) {}
 
   /** What a record costs beside its value, about. */
   private static final long OVERHEAD_BYTES = 64;
@@ -38,6 +47,7 @@ record IndexChange(
         new HashMap<>(),
         new HashMap<>(),
         new ArrayList<>(),
+        new ArrayList<>(),
         new ArrayList<>());
   }
 
@@ -48,7 +58,16 @@ record IndexChange(
    */
   void put(long object, BlockMap map, boolean withEpoch) {
     puts.put(object, map.encode(withEpoch));
-    if (!map.inlineBlocks().isEmpty()) {
+    boolean isStaged = map.isStaged();
+    BitSet changed = map.changedStagedRecords();
+    for (int b = changed.nextSetBit(0); b >= 0; b = changed.nextSetBit(b + 1)) {
+      int block = b;
+      Optional<byte[]> bytes = isStaged ? map.inlineBytes(block) : Optional.empty();
+      staged.add(
+          new StagedBlock(
+              object, block, bytes.map(one -> InlineBlocks.encode(Map.of(block, one)))));
+    }
+    if (!isStaged && !map.inlineBlocks().isEmpty()) {
       inlinePuts.put(object, InlineBlocks.encode(map.inlineBlocks()));
     } else if (map.mayHaveInlineRecord()) {
       inlineDeletes.add(object);
@@ -58,6 +77,8 @@ record IndexChange(
   /** An object goes of which that was known. */
   void delete(long object, BlockMap map) {
     deletes.add(object);
+    map.stagedRecords().stream()
+        .forEach(b -> staged.add(new StagedBlock(object, b, Optional.empty())));
     if (map.mayHaveInlineRecord()) {
       inlineDeletes.add(object);
     }
@@ -72,7 +93,7 @@ record IndexChange(
   IndexChange with(FileRecord before, FileRecord after) {
     boolean ends = !after.isToBeKept() && before.isToBeKept();
     return new IndexChange(
-        file, Optional.of(after), ends, puts, inlinePuts, deletes, inlineDeletes);
+        file, Optional.of(after), ends, puts, inlinePuts, deletes, inlineDeletes, staged);
   }
 
   long bytes() {
@@ -82,6 +103,9 @@ record IndexChange(
       for (byte[] value : m.values()) {
         sum += value.length;
       }
+    }
+    for (StagedBlock b : staged) {
+      sum += OVERHEAD_BYTES + b.value().map(v -> v.length).orElse(0);
     }
     return sum;
   }

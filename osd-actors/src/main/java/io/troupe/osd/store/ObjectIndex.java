@@ -155,12 +155,19 @@ final class ObjectIndex {
         }
       }
       Optional<BlockMap> map = records.get(objects, key).map(BlockMap::decode);
-      if (map.isPresent() && map.get().mayHaveInlineRecord()) {
-        records.get(inline, key).ifPresent(map.get()::with);
-      }
+      map.ifPresent(m -> loadInline(key, m));
       return map;
     } catch (StoreException e) {
       throw unreadable(file, e);
+    }
+  }
+
+  private void loadInline(byte[] key, BlockMap map) {
+    if (map.isStaged()) {
+      map.stagedRecords().stream()
+          .forEach(b -> records.get(inline, ObjectKeys.block(key, b)).ifPresent(map::with));
+    } else if (map.mayHaveInlineRecord()) {
+      records.get(inline, key).ifPresent(map::with);
     }
   }
 
@@ -183,9 +190,7 @@ final class ObjectIndex {
 
   private boolean isInlineRight(byte[] key, Versioned record) {
     BlockMap map = BlockMap.decode(record.value());
-    if (map.mayHaveInlineRecord()) {
-      records.get(inline, key).ifPresent(map::with);
-    }
+    loadInline(key, map);
     for (int b = 0; b < map.blocks(); b++) {
       int checksum = map.isInline(b) ? map.checksum(b) : 0;
       if (map.isInline(b)
@@ -335,6 +340,10 @@ final class ObjectIndex {
       c.puts().forEach((o, v) -> batch.put(objects, ObjectKeys.object(c.file(), o), v));
       c.inlinePuts().forEach((o, v) -> batch.put(inline, ObjectKeys.object(c.file(), o), v));
       c.inlineDeletes().forEach(o -> batch.delete(inline, ObjectKeys.object(c.file(), o)));
+      for (IndexChange.StagedBlock b : c.staged()) {
+        byte[] key = ObjectKeys.block(ObjectKeys.object(c.file(), b.object()), b.block());
+        b.value().ifPresentOrElse(v -> batch.put(inline, key, v), () -> batch.delete(inline, key));
+      }
       c.deletes().forEach(o -> batch.delete(objects, ObjectKeys.object(c.file(), o)));
       c.record().ifPresent(r -> put(batch, ObjectKeys.file(c.file()), r, c.endsCuts()));
     }

@@ -28,6 +28,11 @@ final class ObjectKeys {
     return start(f, 8).putLong(object).array();
   }
 
+  /** The key of a staged block: the key of its object, and the block's number (2). */
+  static byte[] block(byte[] object, int block) {
+    return ByteBuffer.allocate(object.length + 2).put(object).putShort((short) block).array();
+  }
+
   static byte[] file(FileId f) {
     return start(f, 0).array();
   }

@@ -112,6 +112,7 @@ final class ObjectMaps {
   Runs committed() {
     committing.forEach(
         (object, map) -> {
+          map.committed();
           if (!dirty.containsKey(object)) {
             clean.put(file, object, map);
           }

@@ -24,6 +24,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -436,6 +437,19 @@ public final class ObjectStore implements AutoCloseable {
   /** Whether the index has ever lost anything, or is not the one that the segments had first. */
   public boolean hasLost() {
     return !losses.areNone();
+  }
+
+  /**
+   * Lets syncs of up to 64 KiB go wholly through the log; see {@link Inlining}.
+   *
+   * @param isFormatKnown whether all nodes that may open this store can read staged objects
+   */
+  public void stageSyncsWhen(BooleanSupplier isFormatKnown) {
+    inlining.limitBy(
+        () ->
+            isFormatKnown.getAsBoolean()
+                ? Inlining.Limits.WITH_STAGING
+                : Inlining.Limits.WITHOUT_STAGING);
   }
 
   /** Counts writes. */

@@ -65,6 +65,9 @@ final class MovingOsd {
             0,
             random.nextBoolean() ? 0 : 1000,
             random.nextBoolean() ? 1000 : 1 << 20);
+    if (random.nextBoolean()) {
+      store.stage(0, 6, 8);
+    }
     this.objects = open();
     this.core = begin();
   }

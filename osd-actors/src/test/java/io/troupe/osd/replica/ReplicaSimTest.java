@@ -72,6 +72,9 @@ final class ReplicaSimTest {
       prepared = (int) (seed % 2) * PREPARED;
       int inline = INLINE_BLOCKS[(int) (seed % INLINE_BLOCKS.length)];
       store = SimStore.later(random.nextLong(), prepared, inline, seed % 4 < 2 ? 1000 : 1 << 20);
+      if (seed % 5 < 2) {
+        store.stage((int) (seed % 5), 6, 8); // an object has two blocks
+      }
       waitsForReads = !without.contains(Rule.WRITES_WAIT_FOR_READS);
       if (without.contains(Rule.SEGMENTS_ARE_SYNCED)) {
         store.syncNoSegments();
@@ -215,6 +218,7 @@ final class ReplicaSimTest {
           .as("blocks on the disk that nobody needs")
           .isBetween(0L, (long) prepared * store.segments());
       assertThat(store.hasNoStrayInlineBlocks()).as("inline blocks that nobody needs").isTrue();
+      assertThat(store.stagedBlocks()).as("blocks that were not destaged in time").isZero();
     }
 
     private void removeAll() throws Exception {

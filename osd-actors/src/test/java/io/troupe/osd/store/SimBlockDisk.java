@@ -69,6 +69,7 @@ public final class SimBlockDisk implements BlockDisk {
   private final TreeMap<Integer, Content> deleted = new TreeMap<>();
 
   private long operations;
+  private int forces;
   private long faultAt = -1;
   private Fault fault = Fault.NONE;
   private boolean dead;
@@ -106,6 +107,10 @@ public final class SimBlockDisk implements BlockDisk {
 
   public synchronized long allocatedBlocks() {
     return files.values().stream().mapToLong(c -> c.allocated.cardinality()).sum();
+  }
+
+  synchronized int forces() {
+    return forces;
   }
 
   synchronized int segments() {
@@ -358,6 +363,7 @@ public final class SimBlockDisk implements BlockDisk {
     @Override
     public void force() throws IOException {
       synchronized (SimBlockDisk.this) {
+        forces++;
         Fault f = operation();
         if (lies) {
           return;

@@ -172,6 +172,11 @@ final class SimRecords implements Records {
     return log.size();
   }
 
+  /** The size of all commits so far. */
+  synchronized long loggedBytes() {
+    return log.stream().mapToLong(WriteBatch::bytes).sum();
+  }
+
   /** Those that a loss of power would leave. */
   synchronized int synced() {
     return synced;
@@ -285,9 +290,11 @@ final class SimRecords implements Records {
     table("osd.object")
         .forEach(
             (key, v) -> {
-              if (BlockMap.decode(value(v)).mayHaveInlineRecord()) {
+              BlockMap map = BlockMap.decode(value(v));
+              if (map.mayHaveInlineRecord()) {
                 wanted.add(key);
               }
+              map.stagedRecords().stream().forEach(b -> wanted.add(ObjectKeys.block(key, b)));
             });
     TreeSet<byte[]> found = new TreeSet<>(Arrays::compareUnsigned);
     found.addAll(table("osd.inline").keySet());

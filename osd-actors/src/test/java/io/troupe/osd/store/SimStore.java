@@ -38,6 +38,7 @@ public final class SimStore {
   private SimBlockDisk disk;
   private SimRecords records = new SimRecords();
   private Instant now = Instant.ofEpochSecond(1_000_000);
+  private Inlining.Limits limits = Inlining.Limits.WITHOUT_STAGING;
   private ObjectStore store;
 
   /** One that puts all blocks into segments. */
@@ -91,8 +92,18 @@ public final class SimStore {
     ObjectStore opened =
         new ObjectStore(
             OSD, records, GivenUp.objects(givenUp), disk, sizes, () -> now, syncing, behind);
+    opened.inlining().limitBy(() -> limits);
     records.hold(later);
     return opened;
+  }
+
+  /** Turns staging on, with limits that suit the size of a test's objects; survives restarts. */
+  public void stage(int ofObject, int ofSync, int staged) {
+    limit(new Inlining.Limits(ofObject, ofSync, staged));
+  }
+
+  void limit(Inlining.Limits next) {
+    limits = next;
   }
 
   /** The power fails: what was not synced is gone, and commits that are held may be. */
@@ -361,6 +372,16 @@ public final class SimStore {
   /** Blocks in memory that wait for the index. */
   public long inlineBlocksHeld() {
     return store.inlining().held();
+  }
+
+  /** Blocks that count against the store's budget for staging. */
+  public long stagedBlocks() {
+    return store.inlining().staged();
+  }
+
+  /** How often a segment was forced since the last start. */
+  int forces() {
+    return disk.forces();
   }
 
   public int segments() {
