@@ -401,6 +401,7 @@ final class ReplicaEntityTest {
 
   @Test
   void changedObjectsHaveABoundWhereTheIndexHasNoRoom() throws Exception {
+    read(0, 0, 1).ok(); // opening a new file needs a commit, too
     store.refuse(Optional.of(StoreException.Kind.NO_SPACE));
     for (int o = 0; o < SETTINGS.maxDirtyObjects(); o++) {
       write(0, o, 0, 1).ok();
