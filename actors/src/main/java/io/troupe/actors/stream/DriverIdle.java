@@ -105,9 +105,10 @@ final class DriverIdle implements AutoCloseable {
       sleepNanos = Math.max(sleepNanos, MILLI);
       select(TimeUnit.NANOSECONDS.toMillis(sleepNanos));
     }
+    // A publisher that ran the driver may have left a full socket, which is to be tried again soon.
+    sleepNanos = woken ? shortestNanos : Math.min(2 * sleepNanos, longestNanos);
     // The waker has published its work before the call, so the next cycle finds it.
     woken = false;
-    sleepNanos = Math.min(2 * sleepNanos, longestNanos);
   }
 
   private void select(long millis) {
@@ -127,12 +128,14 @@ final class DriverIdle implements AutoCloseable {
 
   /** Ends the current sleep, or skips the next one. */
   void wake() {
+    if (Thread.currentThread().equals(thread)) {
+      return; // it is doing work, and runs another cycle before it sleeps
+    }
     woken = true;
-    Thread sleeper = thread;
     if (selects) {
       selector.wakeup();
-    } else if (!Thread.currentThread().equals(sleeper)) {
-      LockSupport.unpark(sleeper);
+    } else {
+      LockSupport.unpark(thread);
     }
   }
 
