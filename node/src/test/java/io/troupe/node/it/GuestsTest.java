@@ -15,6 +15,8 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Amount;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.security.Security;
 import io.troupe.actors.stream.ObjectRequest;
@@ -248,30 +250,33 @@ final class GuestsTest {
   }
 
   @Test
-  void deferredChangesKeepTheQuotaTheAuditLogAndThePermissions() throws IOException {
+  void deferredChangesKeepTheQuotaTheAuditLogAndThePermissions()
+      throws IOException, InterruptedException {
     Shell.run(mount, ALICE + "mkdir -p many/in");
-    teams.output("has", "quota set home:/a/many --bytes 1GiB --files 1502");
+    teams
+        .home
+        .quotas()
+        .set(Account.ofDirectory(teams.file("/a/many").inode()), new Amount(1 << 30, 1102));
     Path in = mount.resolve("many/in");
 
-    // Each call that fails prints a line. The other user is refused while changes are deferred.
+    // The first files are created on an allowance, and the last ones by the MRC.
     Shell.run(in, ALICE + "sh -c 'for i in $(seq 100); do echo x >f$i; done'");
     assertThat(Shell.attempt(in, "touch of-root").output()).contains("Permission denied");
     String refused =
-        Shell.attempt(in, ALICE + "sh -c 'for i in $(seq 101 1503); do echo x >f$i; done'")
-            .output();
+        Shell.attempt(in, ALICE + "sh -c 'for i in $(seq 101 1103); do true >f$i; done'").output();
 
     assertThat(refused.lines())
         .hasSize(3)
-        .allMatch(line -> line.matches(".*f150[123]: Disk quota exceeded"));
+        .allMatch(line -> line.matches(".*f110[123]: Disk quota exceeded"));
     Shell.run(in, "sync f1");
     assertThat(get(teams.home.stat("/a/many/in/f100")).uid()).isEqualTo(2001);
-    assertThat(Shell.run(in, "cat f1 f100 f1500")).isEqualTo("x\nx\nx\n");
+    assertThat(Shell.run(in, "cat f1 f100 f1100")).isEqualTo("x\nx\n");
     Shell.run(mount, ALICE + "sh -c 'rm -r many/in && sync many'");
     String log = teams.output("rmdir", "audit home").replaceAll(" +", " ");
     assertThat(log.lines().filter(line -> line.contains("team 2001 create ok /a/many/in/")))
-        .hasSize(1500);
+        .hasSize(1100);
     assertThat(log.lines().filter(line -> line.contains("team 2001 unlink ok /a/many/in/")))
-        .hasSize(1500);
+        .hasSize(1100);
     assertThat(log).as("a capability for files whose creation is deferred").contains("reserved=");
   }
 
