@@ -47,7 +47,8 @@ public final class Main {
    */
   private static void ended(Logger log, Thread thread, Throwable why) {
     if (why instanceof Error) {
-      System.err.println("troupe: ends, since thread " + thread.getName() + " did: " + why);
+      System.err.println(
+          "troupe: exiting after a fatal error in thread " + thread.getName() + ": " + why);
       Runtime.getRuntime().halt(1);
     }
     log.error("thread={} event=ended", thread.getName(), why);

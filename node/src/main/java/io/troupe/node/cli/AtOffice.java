@@ -16,8 +16,9 @@ final class AtOffice {
       names = "--node",
       paramLabel = "HOST[:PORT]",
       description =
-          "a node with role dir that this user runs on this machine (default: ${DEFAULT-VALUE});"
-              + " that of another user: --config DATA/access.conf")
+          "address of a node with role dir that the current user runs on this machine"
+              + " (default: ${DEFAULT-VALUE}); for another user's node, add --config"
+              + " DATA/access.conf")
   private String node = "127.0.0.1:2551";
 
   /** The words behind its yes; throws with a line that says why not. */
@@ -27,7 +28,9 @@ final class AtOffice {
     String office = config.getString(LocalNodes.OFFICE);
     if (office.isEmpty()) {
       throw new CommandFailure(
-          "no node that issues keys is known at %s: run this where one with role dir of a closed cluster runs, with --node and its address, or --config DATA/access.conf"
+          ("found no node that issues keys at %s: run this command on the machine of a dir"
+                  + " node of a secured cluster, and pass that node's address with --node, or"
+                  + " --config DATA/access.conf")
               .formatted(address));
     }
     Security security = LocalNodes.security(config);

@@ -24,7 +24,8 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "audit",
     description =
-        "Show who did what to which file, in a volume that notes it (troupe chvol --audit on).",
+        "Print a volume's audit log: who did what to which file. Enable the log with"
+            + " troupe chvol --audit on.",
     mixinStandardHelpOptions = true)
 final class AuditCommand implements Callable<Integer> {
   private static final Duration POLL = Duration.ofMillis(500);
@@ -32,24 +33,26 @@ final class AuditCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
-  @Parameters(paramLabel = "VOLUME", description = "its name")
+  @Parameters(paramLabel = "VOLUME", description = "name of the volume")
   private String volume = "";
 
   @Option(
       names = "--since",
       paramLabel = "CURSOR",
-      description = "go on behind the entry that --json has printed it with")
+      description =
+          "resume after the entry with this cursor; --json prints a cursor with each entry")
   private @Nullable String since;
 
-  @Option(names = "--follow", description = "wait for more")
+  @Option(names = "--follow", description = "keep running and print new entries as they arrive")
   private boolean follows;
 
   @Option(
       names = "--numbers",
-      description = "do not walk through the volume for paths that the log does not tell")
+      description =
+          "print inode numbers where the log has no path, instead of searching the volume")
   private boolean numbers;
 
-  @Option(names = "--json", description = "for machines, a line each")
+  @Option(names = "--json", description = "print one JSON object per entry")
   private boolean json;
 
   @Override
@@ -64,7 +67,8 @@ final class AuditCommand implements Callable<Integer> {
               .orElseThrow(() -> new CommandFailure("no volume " + volume));
       if (!record.policy().features().contains(VolumeFeature.AUDIT)) {
         System.err.printf(
-            "troupe: volume %1$s notes nothing now; troupe chvol %1$s --audit on begins that%n",
+            "troupe: the audit log of volume %1$s is off; enable it with troupe chvol %1$s"
+                + " --audit on%n",
             volume);
       }
       AuditReader reader =
@@ -73,7 +77,8 @@ final class AuditCommand implements Callable<Integer> {
               (partition, from) -> TreeWalk.await(fs.audit(partition, from)).orThrow(),
               lost ->
                   System.err.printf(
-                      "troupe: %d earlier entries have made room for later ones%n", lost));
+                      "troupe: %d older entries were dropped because the audit log reached its size limit%n",
+                      lost));
       Optional.ofNullable(since).ifPresent(reader::goTo);
       show(reader, new AuditPaths(numbers ? inode -> Optional.empty() : AuditPaths.walking(fs)));
     }

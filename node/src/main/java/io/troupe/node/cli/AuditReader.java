@@ -55,7 +55,7 @@ final class AuditReader {
     if (parts.length != next.length
         || !Arrays.stream(parts).allMatch(part -> part.matches("[0-9]{1,18}"))) {
       throw new CommandFailure(
-          cursor + " is no cursor of this volume; --json prints one with each entry");
+          cursor + " is not a cursor of this volume; --json prints a cursor with each entry");
     }
     Arrays.setAll(next, partition -> Long.parseLong(parts[partition]));
   }

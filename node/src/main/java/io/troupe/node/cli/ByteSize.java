@@ -41,7 +41,7 @@ final class ByteSize {
   }
 
   private static TypeConversionException noSize(String value) {
-    return new TypeConversionException("'" + value + "' is no size such as 64KiB or 1MiB");
+    return new TypeConversionException("'" + value + "' is not a size such as 64KiB or 1MiB");
   }
 
   /** For people: 1.5 GiB. */

@@ -24,7 +24,7 @@ final class CatchingUp {
         if (now.partitions() != before) {
           before = now.partitions();
           System.out.printf(
-              "Node %s still lacks changes of %s (has %d %% where it has the least)%n",
+              "Node %s is catching up on %s (the slowest is at %d %%)%n",
               node.node(), Words.count(before, "partition"), now.percent());
         }
         TimeUnit.SECONDS.sleep(1);
@@ -32,7 +32,8 @@ final class CatchingUp {
       awaitContent(node);
       System.out.printf(
           "Node %s has everything%s%n",
-          node.node(), node.keepsWithOthers() ? "" : ": it keeps nothing with others yet");
+          node.node(),
+          node.keepsWithOthers() ? "" : ": it is not a member of any replicated group yet");
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
@@ -50,7 +51,7 @@ final class CatchingUp {
       if (lacking.isPresent() && lacking.getAsLong() != before) {
         before = lacking.getAsLong();
         System.out.printf(
-            "Node %s still lacks content of %s of OSDs%n", node.node(), Words.count(before, "set"));
+            "Node %s is backfilling %s%n", node.node(), Words.count(before, "replica set"));
       }
       TimeUnit.SECONDS.sleep(1);
     }

@@ -15,7 +15,9 @@ import picocli.CommandLine.Option;
 abstract class ChangeCommand implements Callable<Integer> {
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
-  @Option(names = "--no-wait", description = "return as soon as it is noted")
+  @Option(
+      names = "--no-wait",
+      description = "return as soon as the cluster has recorded the request")
   private boolean noWait;
 
   /** How all that is changed is now, and how that is shown. */

@@ -17,13 +17,13 @@ import picocli.CommandLine.Spec;
 /** {@code troupe chvol NAME}. */
 @Command(
     name = "chvol",
-    description = "Change a volume, also while it is in use.",
+    description = "Change a volume's settings. The volume can stay in use.",
     mixinStandardHelpOptions = true)
 final class ChangeVolumeCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
-  @Parameters(paramLabel = "NAME", description = "the volume")
+  @Parameters(paramLabel = "NAME", description = "name of the volume")
   private String name = "";
 
   @Option(
@@ -31,14 +31,14 @@ final class ChangeVolumeCommand implements Callable<Integer> {
       paramLabel = "WHEN",
       converter = MakeVolumeCommand.DurabilityConverter.class,
       description =
-          "when its metadata are on the disk: always (before a change is acknowledged) or interval"
-              + " (within troupe.mrc.sync-interval, or when an fsync asks)")
+          "when metadata changes reach the disk: always (before they are acknowledged) or"
+              + " interval (within troupe.mrc.sync-interval, or at an fsync)")
   private @Nullable MetadataDurability durability;
 
   @Option(
       names = "--audit",
       paramLabel = "on|off",
-      description = "whether it notes who does what to which file, which troupe audit shows")
+      description = "enable or disable the audit log, which troupe audit prints")
   private @Nullable Switch audit;
 
   @Spec private CommandSpec spec = CommandSpec.create();
@@ -52,7 +52,7 @@ final class ChangeVolumeCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     if (durability == null && audit == null) {
       throw new ParameterException(
-          spec.commandLine(), "nothing to change: name --durability or --audit");
+          spec.commandLine(), "nothing to change: specify --durability or --audit");
     }
     try (Outside troupe =
         Outside.connectAdmin(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
@@ -60,13 +60,13 @@ final class ChangeVolumeCommand implements Callable<Integer> {
       if (wanted != null) {
         troupe.ask(() -> troupe.admin().changeDurability(name, wanted));
         System.out.printf(
-            "volume %s has durability %s; its mounts go by that within some seconds%n",
+            "volume %s has durability %s; mounts apply it within a few seconds%n",
             name, wanted.name().toLowerCase(Locale.ROOT));
       }
       if (audit != null) {
         troupe.ask(() -> troupe.admin().changeAudit(name, audit == Switch.ON));
         System.out.printf(
-            "volume %s %s its audit log within some seconds%n",
+            "volume %s %s its audit log within a few seconds%n",
             name, audit == Switch.ON ? "begins" : "ends");
       }
     }

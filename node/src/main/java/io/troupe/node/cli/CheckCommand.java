@@ -15,22 +15,21 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "check",
     description =
-        "Read the content of files from the disks of all OSDs that have it, and mend what is"
-            + " damaged in some copies. OSDs do so by themselves, but take their time. Exit code 1"
-            + " where something is lost.",
+        "Scrub files now: verify every replica of their data and repair damaged replicas."
+            + " OSDs also do this slowly in the background. Exit status 1 if data is lost.",
     mixinStandardHelpOptions = true)
 final class CheckCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
-  @Parameters(index = "0", paramLabel = "VOLUME", description = "its name")
+  @Parameters(index = "0", paramLabel = "VOLUME", description = "name of the volume")
   private String volume = "";
 
   @Parameters(
       index = "1",
       paramLabel = "PATH",
       defaultValue = "/",
-      description = "a file or directory in the volume (default: all)")
+      description = "file or directory in the volume (default: the whole volume)")
   private String path = "/";
 
   @Override

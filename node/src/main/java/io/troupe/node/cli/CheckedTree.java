@@ -47,12 +47,15 @@ final class CheckedTree {
             bad == 0 ? "all can be read" : bad + " cannot be read",
             all.mended() == 0
                 ? ""
-                : ", copies were damaged in " + Words.count(all.mended(), "place") + ", and mended",
+                : ", copies were damaged in "
+                    + Words.count(all.mended(), "place")
+                    + " and repaired",
             all.notCompared() == 0
                 ? ""
                 : ", copies were not compared in "
                     + Words.count(all.notCompared(), "place")
-                    + ": just being written, or their OSD is away, is being filled or has a bad disk");
+                    + ": the data is being written, or an OSD is offline, is backfilling or has a"
+                    + " failing disk");
   }
 
   /** With all that is below it. */
@@ -66,7 +69,7 @@ final class CheckedTree {
         all = all.and(found);
         files++;
         if (found.damagedObjects() > 0) {
-          bad(path, found.damagedObjects() + " objects are damaged in all copies");
+          bad(path, found.damagedObjects() + " objects are damaged in all replicas");
         }
       }
       case Result.Failed<CheckedContent> f when TreeWalk.isGone(f) -> {}

@@ -49,14 +49,14 @@ final class Checkup {
 
   void sharedMemory(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
-      require(false, "shared memory in " + directory, "there is no such directory");
+      require(false, "shared memory in " + directory, "the directory does not exist");
       return;
     }
     long free = Files.getFileStore(directory).getUsableSpace();
     require(
         free > SHARED_BYTES,
         "shared memory: " + ByteSize.show(free) + " free in " + directory,
-        "object streams need 256 MiB; containers get more by --shm-size=1g");
+        "object streams need 256 MiB; start containers with --shm-size=1g");
   }
 
   /** Leases count on clocks that agree. */
@@ -78,8 +78,8 @@ final class Checkup {
     expect(
         answer.equals("yes"),
         "clock is synchronised",
-        (answer.equals("no") ? "it is not" : "cannot be told here")
-            + "; clocks of the nodes of a cluster have to agree, so run NTP");
+        (answer.equals("no") ? "it is not" : "cannot be determined")
+            + "; the clocks of all nodes must agree, so run NTP");
   }
 
   /** Debian, for one, has a machine's own name stand for 127.0.1.1 in /etc/hosts. */
@@ -89,9 +89,10 @@ final class Checkup {
       expect(
           !own.isLoopbackAddress(),
           "host name " + own.getHostName() + " is " + own.getHostAddress(),
-          "others cannot reach it there; name addresses in --seed and --host, or mend /etc/hosts");
+          "other machines cannot reach this address; use IP addresses in --seed and --host,"
+              + " or fix /etc/hosts");
     } catch (UnknownHostException e) {
-      expect(false, "host name", "it has no address; name addresses in --seed and --host");
+      expect(false, "host name", "cannot be resolved; use IP addresses in --seed and --host");
     }
   }
 
@@ -103,7 +104,7 @@ final class Checkup {
       expect(
           false,
           "port " + port,
-          "it is in use, by a node that runs already or by another program, or needs root");
+          "it is in use by a running node or another program, or needs root");
     }
   }
 
@@ -121,7 +122,7 @@ final class Checkup {
     expect(
         disk.getUsableSpace() > FREE_BYTES,
         what + ": " + ByteSize.show(disk.getUsableSpace()) + " free",
-        "nodes keep some of that for deletions; take a larger disk");
+        "a node reserves part of this space for deletions; use a larger disk");
     if (Files.exists(directory.resolve("node.lock"))) {
       expect(
           !DataPermissions.isAccessibleToOthers(directory),
@@ -129,7 +130,7 @@ final class Checkup {
           "other users can enter it; run chmod 700 " + directory);
     }
     if (isInUse(directory.resolve("node.lock"))) {
-      expect(false, what, "a node runs with it");
+      expect(false, what, "in use by a running node");
     }
   }
 
@@ -147,13 +148,14 @@ final class Checkup {
   void node(String hostPort) {
     InetSocketAddress socket = ClusterNode.socket(hostPort);
     if (socket.isUnresolved()) {
-      require(false, "node " + hostPort, "the name has no address");
+      require(false, "node " + hostPort, "the name cannot be resolved");
       return;
     }
     switch (Door.knock(socket).toCompletableFuture().join()) {
       case OPENED -> expect(true, "node " + hostPort + " can be reached", "");
       case REFUSED -> expect(false, "node " + hostPort, "no process listens there yet");
-      case NONE -> require(false, "node " + hostPort, "no way leads there; is a firewall between?");
+      case NONE ->
+          require(false, "node " + hostPort, "unreachable; check the route and the firewall");
     }
   }
 }

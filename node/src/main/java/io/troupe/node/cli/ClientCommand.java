@@ -10,7 +10,7 @@ import picocli.CommandLine.Spec;
 /** {@code troupe client}: who may mount. */
 @Command(
     name = "client",
-    description = "Make keys for machines that use a closed cluster.",
+    description = "Manage the keys of client machines in a secured cluster.",
     mixinStandardHelpOptions = true,
     subcommands = {ClientCreateCommand.class})
 final class ClientCommand implements Runnable {

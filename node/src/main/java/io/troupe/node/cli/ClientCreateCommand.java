@@ -27,17 +27,22 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "create",
     description =
-        "Make a key for one machine, which names it by --key. Without limits it reads and changes all volumes, and looks after the cluster.",
+        "Create a key for one client machine, which passes it with --key. Unless options"
+            + " restrict it, the key can read and write all volumes and administer the"
+            + " cluster.",
     mixinStandardHelpOptions = true)
 final class ClientCreateCommand implements Callable<Integer> {
   @ParentCommand private @Nullable ClientCommand parent;
   @Mixin private final AtOffice office = new AtOffice();
   @Mixin private final GrantOptions limits = new GrantOptions();
 
-  @Parameters(paramLabel = "NAME", description = "by which it is listed and withdrawn")
+  @Parameters(paramLabel = "NAME", description = "name under which the key is listed and revoked")
   private String name = "";
 
-  @Option(names = "--out", paramLabel = "FILE", description = "where it is put (default: NAME.pem)")
+  @Option(
+      names = "--out",
+      paramLabel = "FILE",
+      description = "file to write the key to (default: NAME.pem)")
   private @Nullable Path out;
 
   @Override
@@ -47,10 +52,10 @@ final class ClientCreateCommand implements Callable<Integer> {
             .toAbsolutePath();
     // Before the name is taken.
     if (Files.exists(file, LinkOption.NOFOLLOW_LINKS)) {
-      throw new CommandFailure(file + " exists already; --out names another file");
+      throw new CommandFailure(file + " already exists; choose another file with --out");
     }
     if (!Files.isWritable(file.resolveSibling("."))) {
-      throw new CommandFailure("cannot make " + file + "; --out names another file");
+      throw new CommandFailure("cannot create " + file + "; choose another file with --out");
     }
     CommonOptions common = ClientCommand.of(parent);
     Optional<Grant> grant = limits.grant(() -> office.connect(common));
@@ -62,7 +67,8 @@ final class ClientCreateCommand implements Callable<Integer> {
     List<String> said = office.ask(common, words.toArray(String[]::new));
     new KeyFile(file).write(OfficeWords.key(pair, said.getFirst()));
     System.out.printf(
-        "The key of %s is in %s. Keep it secret, and where it can be replaced: it renews itself%n",
+        "The key of %s is in %s. Keep the file secret and its directory writable: the"
+            + " client renews the key automatically%n",
         name, file);
     return 0;
   }

@@ -8,7 +8,7 @@ final class ClusterOptions {
       names = "--node",
       paramLabel = "HOST[:PORT]",
       description =
-          "any node of the cluster, or several with commas between them, of which one answers"
-              + " (default: ${DEFAULT-VALUE})")
+          "address of any node of the cluster, or a comma-separated list of addresses to"
+              + " try (default: ${DEFAULT-VALUE})")
   String node = "127.0.0.1:2551";
 }

@@ -23,7 +23,7 @@ final class CommonOptions {
       names = "--config",
       paramLabel = "FILE",
       scope = ScopeType.INHERIT,
-      description = "configuration (HOCON) whose keys win over the defaults of application.conf")
+      description = "configuration file (HOCON) that overrides the defaults of application.conf")
   @Nullable Path file;
 
   @Option(
@@ -31,20 +31,21 @@ final class CommonOptions {
       paramLabel = "KEY=VALUE",
       mapFallbackValue = "true",
       scope = ScopeType.INHERIT,
-      description = "sets one key of the configuration, for example -Dtroupe.node.port=2600")
+      description = "override one setting, for example -Dtroupe.node.port=2600")
   Map<String, String> keys = new LinkedHashMap<>();
 
   @Option(
       names = "--key",
       paramLabel = "FILE",
       scope = ScopeType.INHERIT,
-      description = "by which a closed cluster lets this process in (troupe.tls.key)")
+      description =
+          "key file that authenticates this process to a secured cluster (troupe.tls.key)")
   @Nullable Path key;
 
   @Option(
       names = {"-v", "--verbose"},
       scope = ScopeType.INHERIT,
-      description = "log what happens inside, on standard error")
+      description = "write debug logs to standard error")
   boolean verbose;
 
   Config load(Config decided) {

@@ -47,7 +47,7 @@ final class Concerns {
       List<String> replacements = replacements(r.node());
       if (!replacements.isEmpty()) {
         lines.add(
-            "node %s was given up, and still counts as a member: %s"
+            "node %s was decommissioned but is still a member: %s"
                 .formatted(r.address(), String.join(", ", replacements)));
       }
       return;
@@ -55,26 +55,28 @@ final class Concerns {
     if (!s.online() && copies.waitingFor(r.node()) > 0) {
       List<String> replacements = replacements(r.node());
       lines.add(
-          "node %s is offline, and content is out of reach: start it again%s"
+          "node %s is offline, and data is unavailable: restart it%s"
               .formatted(
                   r.address(),
                   replacements.isEmpty()
                       ? ""
-                      : "; where it is lost for good: " + String.join(", ", replacements)));
+                      : "; if it is permanently lost: " + String.join(", ", replacements)));
       return;
     }
     if (!s.online()) {
       lines.add(
-          "node %s is offline%s; where it is lost for good: %s"
+          "node %s is offline%s; if it is permanently lost: %s"
               .formatted(
                   r.address(),
-                  OsdRow.mayHaveOnlyCopies(view, r) ? ", and with it files that have one copy" : "",
+                  OsdRow.mayHaveOnlyCopies(view, r)
+                      ? ", and its unreplicated files are unavailable"
+                      : "",
                   Stream.concat(
                           replacements(r.node()).stream(),
                           Stream.of(
                               (r.roles().equals(List.of(Role.OSD))
                                       ? "troupe osd remove "
-                                      : "troupe give-up ")
+                                      : "troupe decommission ")
                                   + r.node()))
                       .collect(Collectors.joining(", then "))));
       return;
@@ -85,21 +87,22 @@ final class Concerns {
               .formatted(
                   r.address(),
                   Math.abs(s.clockAheadSeconds()),
-                  s.clockAheadSeconds() > 0 ? "ahead" : "late"));
+                  s.clockAheadSeconds() > 0 ? "ahead" : "behind"));
     }
     if (r.damagedObjects() > 0) {
       lines.add(
-          "%d damaged objects are on node %s, whose log names their files (event=damaged-file): restore or delete these"
+          ("%d damaged objects are on node %s; its log names the files (event=damaged-file):"
+                  + " restore or delete them")
               .formatted(r.damagedObjects(), r.address()));
     }
     if (r.has(Role.OSD) || r.has(Role.MRC)) {
       if (r.freeBytes() == 0) {
         lines.add(
-            "node %s stores nothing new: its disk is nearly full; delete something, or add a node"
+            "node %s accepts no new data: its disk is nearly full; delete files or add a node"
                 .formatted(r.address()));
       } else if (r.freeBytes() < r.capacityBytes() / PART_FREE) {
         lines.add(
-            "the disk of node %s fills: %s of %s are free"
+            "node %s is low on disk space: %s of %s are free"
                 .formatted(
                     r.address(), ByteSize.show(r.freeBytes()), ByteSize.show(r.capacityBytes())));
       }
@@ -124,7 +127,7 @@ final class Concerns {
         ? commands
         : Stream.concat(
                 commands.stream().limit(MOST_COMMANDS),
-                Stream.of("the same for %d more".formatted(commands.size() - MOST_COMMANDS)))
+                Stream.of("and likewise for %d more".formatted(commands.size() - MOST_COMMANDS)))
             .toList();
   }
 
@@ -141,8 +144,8 @@ final class Concerns {
           p.isReplicated() ? served.contains(new PartitionId(v.id(), i)) : away.isEmpty();
       if (!serves) {
         lines.add(
-            "partition %s/%d is served by nobody%s"
-                .formatted(v.name(), i, away.isEmpty() ? " yet" : ": away are " + away));
+            "partition %s/%d has no master%s"
+                .formatted(v.name(), i, away.isEmpty() ? " yet" : ": offline members: " + away));
       }
     }
   }
@@ -154,9 +157,9 @@ final class Concerns {
         .forEach(
             away ->
                 lines.add(
-                    "content is out of reach: most of the OSDs that keep it are away: "
+                    "content is unavailable: a replica set has lost its quorum; offline OSDs: "
                         + away.stream().map(this::name).collect(Collectors.joining(", "))
-                        + "; start them again, there is no other way to it"));
+                        + "; restart them, the data cannot be read without them"));
     copies.missing().ifPresent(lines::add);
     copies.crowded().ifPresent(lines::add);
   }

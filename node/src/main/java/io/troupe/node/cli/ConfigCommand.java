@@ -19,8 +19,7 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "config",
     description =
-        "Show the settings that any verb goes by with the same --config and -D, and where each is"
-            + " set.",
+        "Show the effective settings, including --config and -D, and where each one is set.",
     mixinStandardHelpOptions = true)
 final class ConfigCommand implements Callable<Integer> {
   private static final String ROOT = "troupe";
@@ -30,13 +29,13 @@ final class ConfigCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "KEY",
       arity = "0..1",
-      description = "only this one and those below it, such as troupe.node")
+      description = "show only this setting or section, such as troupe.node")
   private String key = ROOT;
 
-  @Option(names = "--changed", description = "only those that are not the defaults")
+  @Option(names = "--changed", description = "show only settings that override a default")
   private boolean changed;
 
-  @Option(names = "--json", description = "for machines")
+  @Option(names = "--json", description = "print JSON")
   private boolean json;
 
   @Override
@@ -50,7 +49,7 @@ final class ConfigCommand implements Callable<Integer> {
       }
     }
     if (found.isEmpty()) {
-      throw new CommandFailure("no key is called " + key + "; troupe config lists them");
+      throw new CommandFailure("unknown setting " + key + "; troupe config lists all settings");
     }
     if (changed) {
       found.values().removeIf(Origin::isDefault);

@@ -10,13 +10,13 @@ import picocli.CommandLine.TypeConversionException;
 final class ConsistencyOption {
   @Option(
       names = "--consistency",
-      paramLabel = "HOW",
+      paramLabel = "MODE",
       converter = Converter.class,
       description =
-          "strict: each call sees what any mount has done before it; close-to-open: an open sees what"
-              + " was closed, names and attributes may be a second old; relaxed: they may be"
-              + " troupe.gateway.staleness old, and can be read while the MRCs have no majority"
-              + " (default: strict)")
+          "strict: every call sees all earlier changes of all mounts; close-to-open: an"
+              + " open sees the data of closed files, and metadata may be one second old;"
+              + " relaxed: metadata may be as old as troupe.gateway.staleness, and stays"
+              + " readable while the MRCs have no quorum (default: strict)")
   private Consistency consistency = Consistency.STRICT;
 
   static final class Converter implements ITypeConverter<Consistency> {
@@ -28,7 +28,7 @@ final class ConsistencyOption {
           .orElseThrow(
               () ->
                   new TypeConversionException(
-                      text + " is none of strict, close-to-open and relaxed"));
+                      text + " is not one of strict, close-to-open and relaxed"));
     }
   }
 

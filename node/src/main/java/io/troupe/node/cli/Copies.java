@@ -98,13 +98,13 @@ final class Copies {
   private String nextFailure() {
     List<OsdSet> endangered = endangered();
     if (endangered.isEmpty()) {
-      return "each set can lose one OSD more";
+      return "each set tolerates one more OSD failure";
     }
     String sets =
-        "the next OSD that fails may put %d of them out of reach".formatted(endangered.size());
+        "one more OSD failure may make %d of them unavailable".formatted(endangered.size());
     LongSummaryStatistics files = files(endangered);
     if (files.getCount() == 0) {
-      return sets + ", whose files are not counted";
+      return sets + ", with an unknown number of files";
     }
     long uncounted = endangered.size() - files.getCount();
     return "%s, with up to %s%s"
@@ -113,7 +113,7 @@ final class Copies {
             Words.count(files.getSum(), "file"),
             uncounted == 0
                 ? ""
-                : " and those of " + Words.count(uncounted, "set") + " not counted");
+                : " plus the files of " + Words.count(uncounted, "set") + " not yet counted");
   }
 
   /** How many copies are missing, what one more failure would do, and how long that lasts. */
@@ -122,7 +122,7 @@ final class Copies {
       return Optional.empty();
     }
     return Optional.of(
-        "content has copies missing, in %d of %d sets of OSDs (degraded); %s; %s"
+        "content has missing replicas in %d of %d replica sets (degraded); %s; %s"
             .formatted(fewer.size(), view.sets().size(), nextFailure(), healing()));
   }
 
@@ -156,18 +156,17 @@ final class Copies {
             .flatMap(
                 s ->
                     filled(s).stream()
-                        .map(m -> "set %d has %d %%".formatted(s.number(), m.percent())))
+                        .map(m -> "set %d at %d %%".formatted(s.number(), m.percent())))
             .collect(Collectors.joining(", "));
     if (!filled.isEmpty()) {
-      return "they are made (%s)%s"
+      return "backfill is running (%s)%s"
           .formatted(
-              filled,
-              left().map(d -> ", which takes some " + StatusCommand.show(d) + " more").orElse(""));
+              filled, left().map(d -> ", about " + StatusCommand.show(d) + " left").orElse(""));
     }
     return fewer.stream().anyMatch(this::hasTaker)
-        ? "they are made when an OSD was away for troupe.osd.replace-after, or at once after troupe"
-            + " osd remove or troupe give-up"
-        : "there is no other OSD to make them on: start one";
+        ? "backfill starts when an OSD has been offline for troupe.osd.replace-after, or"
+            + " immediately after troupe osd remove or troupe decommission"
+        : "no other OSD is available for backfill: start one";
   }
 
   private boolean hasTaker(OsdSet set) {
@@ -204,14 +203,14 @@ final class Copies {
     long hosts = view.sets().stream().filter(s -> shares(s, ServiceRecord::host)).count();
     if (hosts > 0) {
       return Optional.of(
-          "copies of the same content are on one host, in %d of %d sets of OSDs: start OSDs on others"
+          "replicas share a host in %d of %d replica sets: start OSDs on other hosts"
               .formatted(hosts, view.sets().size()));
     }
     long zones = view.sets().stream().filter(s -> shares(s, ServiceRecord::zone)).count();
     return zones == 0
         ? Optional.empty()
         : Optional.of(
-            "copies of the same content are in one zone, in %d of %d sets of OSDs: start OSDs in others"
+            "replicas share a zone in %d of %d replica sets: start OSDs in other zones"
                 .formatted(zones, view.sets().size()));
   }
 

@@ -34,13 +34,15 @@ abstract class DirectoryChangeCommand extends ChangeCommand {
   }
 
   private abstract static class OfOneNode extends DirectoryChangeCommand {
-    @Parameters(paramLabel = "NODE", description = "uuid, its beginning, or address")
+    @Parameters(
+        paramLabel = "NODE",
+        description = "the node's UUID, a prefix of the UUID, or its address")
     String node = "";
   }
 
   @Command(
       name = "move",
-      description = "Have another of the nodes that keep the directory serve it.",
+      description = "Make another member the master of the DIR.",
       mixinStandardHelpOptions = true)
   static final class Move extends OfOneNode {
     @Override
@@ -51,7 +53,7 @@ abstract class DirectoryChangeCommand extends ChangeCommand {
 
   @Command(
       name = "add",
-      description = "Have one more node keep the directory.",
+      description = "Add a node to the members of the DIR.",
       mixinStandardHelpOptions = true)
   static final class Add extends OfOneNode {
     @Override
@@ -62,7 +64,7 @@ abstract class DirectoryChangeCommand extends ChangeCommand {
 
   @Command(
       name = "remove",
-      description = "Have one node fewer keep the directory; not the last one.",
+      description = "Remove a member of the DIR. The last member cannot be removed.",
       mixinStandardHelpOptions = true)
   static final class Remove extends OfOneNode {
     @Override
@@ -73,16 +75,20 @@ abstract class DirectoryChangeCommand extends ChangeCommand {
 
   @Command(
       name = "replace",
-      description = "Have one node keep the directory in the place of another, which may be lost.",
+      description = "Replace a member of the DIR with another node. The old member may be offline.",
       mixinStandardHelpOptions = true)
   static final class Replace extends DirectoryChangeCommand {
-    @Parameters(index = "0", paramLabel = "OLD", description = "uuid, its beginning, or address")
+    @Parameters(
+        index = "0",
+        paramLabel = "OLD",
+        description = "the member to replace: its UUID, a prefix of the UUID, or its address")
     private String old = "";
 
     @Parameters(
         index = "1",
         paramLabel = "NEW",
-        description = "a node that runs with role dir; uuid, its beginning, or address")
+        description =
+            "a running node with role dir: its UUID, a prefix of the UUID, or its address")
     private String by = "";
 
     @Override

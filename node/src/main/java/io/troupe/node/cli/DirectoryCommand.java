@@ -10,7 +10,7 @@ import picocli.CommandLine.Spec;
 /** {@code troupe directory}: which nodes keep the cluster's directory. */
 @Command(
     name = "directory",
-    description = "Show and change which nodes keep the cluster's directory.",
+    description = "Show and change the members of the DIR, the registry of nodes and volumes.",
     mixinStandardHelpOptions = true,
     subcommands = {
       DirectoryListCommand.class,

@@ -11,13 +11,14 @@ import picocli.CommandLine.ParentCommand;
 /** {@code troupe directory list}. */
 @Command(
     name = "list",
-    description = "List the nodes with role dir, which of them serves, and how much each has.",
+    description =
+        "List the nodes with role dir, the master, and how far each member has caught up.",
     mixinStandardHelpOptions = true)
 final class DirectoryListCommand implements Callable<Integer> {
   @ParentCommand private @Nullable DirectoryCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
-  @Option(names = "--json", description = "for machines")
+  @Option(names = "--json", description = "print JSON")
   private boolean json;
 
   @Override

@@ -24,8 +24,8 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "doctor",
     description =
-        "Check what Troupe needs of this machine; exit status 1 where something is missing. With"
-            + " the options of troupe node, also what that would need.",
+        "Check that this machine can run a node and mount volumes. Pass the options of"
+            + " troupe node to check them too. Exit status 1 if a requirement is missing.",
     mixinStandardHelpOptions = true)
 final class DoctorCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
@@ -36,19 +36,19 @@ final class DoctorCommand implements Callable<Integer> {
       description = "data directory to check (default: that of troupe up, if it exists)")
   private @Nullable Path data;
 
-  @Option(names = "--port", paramLabel = "PORT", description = "of a node that is to run here")
+  @Option(names = "--port", paramLabel = "PORT", description = "port on which a node is to listen")
   private @Nullable Integer port;
 
   @Option(
       names = "--seed",
       paramLabel = "HOST[:PORT]",
-      description = "see whether this node can be reached; repeatable")
+      description = "check that this node is reachable; repeatable")
   private List<String> seeds = new ArrayList<>();
 
   @Option(
       names = "--node",
       paramLabel = "HOST[:PORT]",
-      description = "look at the cluster of this node, too")
+      description = "also check the health of this node's cluster")
   private @Nullable String node;
 
   @Override
@@ -92,7 +92,7 @@ final class DoctorCommand implements Callable<Integer> {
       checkup.require(
           Files.isReadable(m.directory()),
           "mount " + m.directory() + " (" + m.volume() + ")",
-          "its process is gone: troupe up detaches it, or umount -l " + m.directory());
+          "its process has exited: restart troupe up, or run umount -l " + m.directory());
     }
   }
 
@@ -111,7 +111,7 @@ final class DoctorCommand implements Callable<Integer> {
       checkup.expect(
           versions.size() <= 1,
           "versions of the nodes: " + String.join(", ", versions),
-          "take all to the newest");
+          "upgrade all nodes to the same version");
       Concerns.of(view, troupe.await(troupe.admin().partitions()))
           .forEach(c -> checkup.expect(false, "cluster", c));
     }

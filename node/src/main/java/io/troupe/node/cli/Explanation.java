@@ -59,8 +59,8 @@ final class Explanation {
 
   private static String damaged(CorruptionException e) {
     return e.getMessage()
-        + "; with the node stopped, troupe lsm verify tells what is damaged in its directory lsm,"
-        + " and troupe lsm repair mends it";
+        + "; stop the node, then run troupe lsm verify on its lsm directory to list the"
+        + " damage, and troupe lsm repair to repair it";
   }
 
   private static @Nullable String behind(Exception e) {
@@ -83,9 +83,9 @@ final class Explanation {
       return e.getMessage();
     }
     return switch (f) {
-      case AccessDeniedException a -> "no permission for " + a.getFile();
+      case AccessDeniedException a -> "permission denied: " + a.getFile();
       case NoSuchFileException n when n.getReason() == null -> n.getFile() + " does not exist";
-      case FileAlreadyExistsException a -> a.getFile() + " exists already";
+      case FileAlreadyExistsException a -> a.getFile() + " already exists";
       default -> f.getMessage();
     };
   }

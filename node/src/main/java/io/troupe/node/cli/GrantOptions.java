@@ -25,13 +25,15 @@ final class GrantOptions {
       names = "--volume",
       paramLabel = VolumePath.LABEL,
       description =
-          "the one volume that it mounts, or a directory that it sees as the root of that; nothing is moved or linked into or out of that directory from then on (default: all volumes)")
+          "restrict the key to one volume, or to one directory that the client sees as the"
+              + " root; files can then no longer be renamed or linked into or out of that"
+              + " directory (default: all volumes)")
   private @Nullable String volume;
 
   @Option(
       names = "--rights",
       paramLabel = "ro|rw",
-      description = "whether it changes anything (default: rw)")
+      description = "read-only or read-write access (default: rw)")
   private Mode rights = Mode.RW;
 
   @Option(
@@ -39,25 +41,27 @@ final class GrantOptions {
       paramLabel = "MAP",
       converter = MapConverter.class,
       description =
-          "which users of its machine are which of the cluster, as 1000=2001,1100-1199; all others, root too, are nobody")
+          "map the client's user ids to the cluster's, such as 1000=2001,1100-1199;"
+              + " unmapped users, including root, become nobody")
   private @Nullable IdMap users;
 
   @Option(
       names = "--map-groups",
       paramLabel = "MAP",
       converter = MapConverter.class,
-      description = "the same of groups (default: as the users)")
+      description = "map group ids in the same way (default: the map of --map-users)")
   private @Nullable IdMap groups;
 
   @Option(
       names = "--squash-root",
-      description = "all users and groups as they are, but root is nobody")
+      description = "map root to nobody and keep all other user and group ids")
   private boolean squashesRoot;
 
   @Option(
       names = "--trusted",
       description =
-          "trust it as a node, which a client of an earlier version needs; goes with no limit")
+          "trust the client like a node, which clients of release 0.1 require; cannot be"
+              + " combined with restrictions")
   private boolean isTrusted;
 
   static final class MapConverter implements ITypeConverter<IdMap> {
@@ -75,7 +79,7 @@ final class GrantOptions {
   Optional<Grant> grant(Supplier<Outside> cluster) throws InterruptedException {
     Optional<Grant.Users> who = users();
     if (isTrusted && (volume != null || rights == Mode.RO || who.isPresent())) {
-      throw new CommandFailure("a key with --trusted has no limits");
+      throw new CommandFailure("--trusted cannot be combined with options that restrict the key");
     }
     if (isTrusted) {
       return Optional.empty();
@@ -96,13 +100,14 @@ final class GrantOptions {
     if (users == null && !squashesRoot) {
       if (groups != null) {
         throw new CommandFailure(
-            "--map-groups goes with --map-users or --squash-root: root may act for any group");
+            "--map-groups requires --map-users or --squash-root, because root can act as any"
+                + " group");
       }
       return Optional.empty();
     }
     IdMap uids = users == null ? IdMap.WITHOUT_ROOT : users;
     if (squashesRoot && (uids.reaches(0) || uids.find(0).isPresent())) {
-      throw new CommandFailure("--map-users maps root, and --squash-root says that it is nobody");
+      throw new CommandFailure("--map-users maps root, which conflicts with --squash-root");
     }
     return Optional.of(new Grant.Users(uids, groups == null ? uids : groups));
   }

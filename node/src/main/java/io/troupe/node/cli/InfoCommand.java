@@ -18,19 +18,19 @@ import picocli.CommandLine.Parameters;
 /** {@code troupe info PATH}: what Troupe knows of a file under a mount. */
 @Command(
     name = "info",
-    description = "Show inode, size, striping, replicas, and which object lies on which OSD.",
+    description = "Show a file's inode, size, striping and replicas, and the OSD of each object.",
     mixinStandardHelpOptions = true)
 final class InfoCommand implements Callable<Integer> {
   /** The virtual attribute of the FUSE bridge, without its {@code user.} prefix. */
   private static final String ATTRIBUTE = "troupe.info";
 
-  @Parameters(paramLabel = "PATH", description = "a file or directory in a mounted volume")
+  @Parameters(paramLabel = "PATH", description = "file or directory in a mounted volume")
   private Path path = Path.of("");
 
   @Option(
       names = "--inode",
       paramLabel = "N",
-      description = "look for this inode below PATH; logs name files by volume and inode")
+      description = "search below PATH for this inode; logs identify files by volume and inode")
   private @Nullable Long inode;
 
   @Override
@@ -39,7 +39,7 @@ final class InfoCommand implements Callable<Integer> {
     MountTable.Mount mount =
         MountTable.read()
             .holding(real)
-            .orElseThrow(() -> new CommandFailure(path + " is in no mounted Troupe volume"));
+            .orElseThrow(() -> new CommandFailure(path + " is not in a mounted Troupe volume"));
     UserDefinedFileAttributeView view =
         Files.getFileAttributeView(real, UserDefinedFileAttributeView.class);
     // It may be longer when it is asked for again.

@@ -21,7 +21,8 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "invite",
     description =
-        "Print a token with which one node can join a closed cluster: troupe node --join TOKEN. Or the word with which people log in: troupe login WORD.",
+        "Print a single-use token with which a node joins a secured cluster (troupe node"
+            + " --join TOKEN), or the login string for users (troupe login STRING).",
     mixinStandardHelpOptions = true)
 final class InviteCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
@@ -32,29 +33,32 @@ final class InviteCommand implements Callable<Integer> {
       names = "--roles",
       paramLabel = "ROLE",
       split = ",",
-      description = "what the node is to do: ${COMPLETION-CANDIDATES}")
+      description = "roles of the new node: ${COMPLETION-CANDIDATES}")
   private List<Role> roles = List.of();
 
   @Option(
       names = "--minutes",
       paramLabel = "N",
-      description = "for how long it can be used, up to 1440 (default: ${DEFAULT-VALUE})")
+      description = "minutes until the token expires, at most 1440 (default: ${DEFAULT-VALUE})")
   private int minutes = 30;
 
   @Option(
       names = "--users",
-      description = "for all who may log in, and for any time; it is no secret")
+      description =
+          "print the login string, which is the same for all users, does not expire and is"
+              + " not secret")
   private boolean isForUsers;
 
   @Override
   public Integer call() throws IOException {
     if (isForUsers == !roles.isEmpty()) {
-      throw new ParameterException(spec.commandLine(), "it takes either --roles or --users");
+      throw new ParameterException(spec.commandLine(), "specify either --roles or --users");
     }
     if (isForUsers) {
       if (spec.commandLine().getParseResult().hasMatchedOption("--minutes")) {
         throw new ParameterException(
-            spec.commandLine(), "the word of --users does not expire, and takes no --minutes");
+            spec.commandLine(),
+            "--minutes cannot be combined with --users: the login string does not expire");
       }
       System.out.println(office.ask(TroupeCommand.of(parent), Clerk.INVITE_USERS).getFirst());
       return 0;

@@ -10,9 +10,9 @@ import picocli.CommandLine.Spec;
 /** {@code troupe key}: who is let in. */
 @Command(
     name = "key",
-    description = "Show the keys of a closed cluster, and withdraw them.",
+    description = "List and revoke the keys of a secured cluster.",
     mixinStandardHelpOptions = true,
-    subcommands = {KeyListCommand.class, KeyWithdrawCommand.class})
+    subcommands = {KeyListCommand.class, KeyRevokeCommand.class, KeyRevokeCommand.Withdraw.class})
 final class KeyCommand implements Runnable {
   @ParentCommand private @Nullable TroupeCommand parent;
   @Spec private CommandSpec spec = CommandSpec.create();

@@ -17,7 +17,7 @@ import picocli.CommandLine.ParentCommand;
 /** {@code troupe key list}. */
 @Command(
     name = "list",
-    description = "List the nodes and clients that were given a key.",
+    description = "List the keys issued to nodes and clients.",
     mixinStandardHelpOptions = true)
 final class KeyListCommand implements Callable<Integer> {
   private static final String ROW = "%-36s  %-20s %-10s %s%n";
@@ -25,7 +25,7 @@ final class KeyListCommand implements Callable<Integer> {
   @ParentCommand private @Nullable KeyCommand parent;
   @Mixin private final AtOffice office = new AtOffice();
 
-  @Option(names = "--json", description = "for machines")
+  @Option(names = "--json", description = "print JSON")
   private boolean json;
 
   @Override

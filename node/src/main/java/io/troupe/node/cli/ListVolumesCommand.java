@@ -18,7 +18,7 @@ final class ListVolumesCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
-  @Option(names = "--json", description = "for machines")
+  @Option(names = "--json", description = "print JSON")
   private boolean json;
 
   @Override

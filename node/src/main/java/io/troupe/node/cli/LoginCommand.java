@@ -33,22 +33,24 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "login",
     description =
-        "Prove who you are, by password, token or certificate, and get a key for some hours that acts as your user in a closed cluster.",
+        "Log in to a secured cluster with a password, an OpenID token or a certificate."
+            + " You get a short-lived key that acts as your user.",
     mixinStandardHelpOptions = true)
 final class LoginCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
   @ArgGroup private ProofOptions proof = new ProofOptions();
 
   @Parameters(
-      paramLabel = "WORD",
-      description = "that troupe invite --users has printed, or @FILE with it")
+      paramLabel = "STRING",
+      description = "the login string from troupe invite --users, or @FILE to read it from a file")
   private String word = "";
 
   @Option(
       names = "--out",
       paramLabel = "FILE",
       description =
-          "where the key is put, for --key (default: where this user's verbs and mounts find it)")
+          "file to write the key to, for use with --key (default: a location where your"
+              + " subcommands and mounts find it)")
   private @Nullable Path out;
 
   @Override
@@ -88,7 +90,8 @@ final class LoginCommand implements Callable<Integer> {
             && KeyFile.of(config).isEmpty()
             && pointTo(file, note, LocalNodes.complete(config, List.of(at.node())));
     System.out.printf(
-        "Logged in as %s until %s. The key is in %s: verbs and mounts take it with --node %s%s%n",
+        "Logged in as %s until %s. The key is in %s: subcommands and mounts use it with"
+            + " --node %s%s%n",
         key.bearer().map(Bearer::name).orElseThrow(),
         key.certificate().getNotAfter().toInstant(),
         file.path(),
@@ -96,7 +99,8 @@ final class LoginCommand implements Callable<Integer> {
         isFound ? "" : " --key " + file.path());
     if (!said.get(1).equals("0")) {
       System.out.printf(
-          "A key has no room for all of your groups: the %s with the highest numbers do not count%n",
+          "You are in more groups than a key can hold: the %s groups with the highest ids"
+              + " are ignored%n",
           said.get(1));
     }
     return 0;
@@ -110,12 +114,13 @@ final class LoginCommand implements Callable<Integer> {
   /** Before a password is asked for, and again behind that. */
   private static void requireFree(KeyFile file) throws IOException {
     if (!Files.isWritable(file.path().resolveSibling("."))) {
-      throw new CommandFailure("cannot make " + file.path() + "; --out names another file");
+      throw new CommandFailure("cannot create " + file.path() + "; choose another file with --out");
     }
     if (Files.exists(file.path())
         && !(isOfLogin(file) && file.isOf(Files.getOwner(Path.of("/proc/self"))))) {
       throw new CommandFailure(
-          file.path() + " exists, and is no key of a login of yours; --out names another file");
+          file.path()
+              + " exists and is not one of your login keys; choose another file with --out");
     }
   }
 

@@ -21,15 +21,14 @@ final class LostParts {
 
   private static Optional<String> meaning(Loss loss) {
     if (loss.indexName().startsWith("osd.")) {
-      return Optional.of("of some files it is not known where their content lies: they give EIO");
+      return Optional.of("the location of some files' data is lost: reading them fails with EIO");
     }
     if (loss.indexName().startsWith("mrc.")) {
       return Optional.of(
-          "some names and attributes of files are gone, unless other nodes keep them, too");
+          "some file names and attributes are lost, unless other nodes have replicas of them");
     }
     return loss.indexName().equals("state") && mayHold(loss, DIRECTORY)
-        ? Optional.of(
-            "the directory may have forgotten all volumes, unless other nodes keep it, too")
+        ? Optional.of("the DIR may have lost all volumes, unless other nodes have replicas of it")
         : Optional.empty();
   }
 

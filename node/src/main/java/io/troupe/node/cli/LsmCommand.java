@@ -12,7 +12,7 @@ import picocli.CommandLine.Spec;
 /** {@code troupe lsm}: looks after the directory of a store that no process has open. */
 @Command(
     name = "lsm",
-    description = "Verify, repair, show or count what a store of the LSM engine has on disk.",
+    description = "Inspect and repair the LSM store of a stopped node.",
     mixinStandardHelpOptions = true,
     subcommands = {
       LsmVerifyCommand.class,
@@ -28,7 +28,8 @@ final class LsmCommand implements Runnable {
     @Parameters(
         paramLabel = "DIR",
         converter = StoreConverter.class,
-        description = "the directory of the store; no process may have it open")
+        description =
+            "directory of the store, or the node's data directory; no process may have it open")
     Path path = Path.of("");
   }
 

@@ -14,27 +14,29 @@ import picocli.CommandLine.Option;
 /** {@code troupe lsm dump DIR}. */
 @Command(
     name = "dump",
-    description = "Show the entries of a store: all versions, deletes included.",
+    description = "Print the entries of a store, including old versions and tombstones.",
     mixinStandardHelpOptions = true)
 final class LsmDumpCommand implements Callable<Integer> {
   @Mixin private LsmCommand.Directory directory = new LsmCommand.Directory();
 
-  @Option(names = "--index", paramLabel = "NAME", description = "only this index")
+  @Option(names = "--index", paramLabel = "NAME", description = "print only this index")
   private String index = "";
 
   @Option(
       names = "--prefix",
       paramLabel = "KEY",
-      description = "only keys that start so; 0x… is hexadecimal")
+      description = "print only keys with this prefix; write 0x... for hexadecimal")
   private String prefix = "";
 
-  @Option(names = "--log", description = "what is in the log; without --tables, only that")
+  @Option(
+      names = "--log",
+      description = "print the write-ahead log (default: the log and the tables)")
   private boolean log;
 
-  @Option(names = "--tables", description = "what is in tables; without --log, only that")
+  @Option(names = "--tables", description = "print the tables (default: the log and the tables)")
   private boolean tables;
 
-  @Option(names = "--limit", paramLabel = "N", description = "so many entries at most")
+  @Option(names = "--limit", paramLabel = "N", description = "print at most N entries")
   private long limit = Long.MAX_VALUE;
 
   private boolean whole = true;
@@ -48,7 +50,7 @@ final class LsmDumpCommand implements Callable<Integer> {
         LsmDumpCommand::show,
         skipped -> {
           whole = false;
-          System.err.println("troupe: left out: " + skipped);
+          System.err.println("troupe: skipped: " + skipped);
         });
     return whole ? 0 : 1;
   }

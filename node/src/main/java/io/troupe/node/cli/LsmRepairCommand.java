@@ -14,25 +14,25 @@ import picocli.CommandLine.Option;
 @Command(
     name = "repair",
     description =
-        "Make a broken store open again, with everything that can be proven good, and tell what is"
-            + " lost. What is replaced goes to DIR/quarantine-N; nothing is deleted.",
+        "Repair a damaged store. Keeps all data that can be verified and reports what is"
+            + " lost. Replaced files are moved to DIR/quarantine-N; nothing is deleted.",
     exitCodeListHeading = "Exit status:%n",
     exitCodeList = {
-      "0:the store is whole: nothing to do",
-      "1:repaired (with --dry-run: it would be)",
-      "2:not repaired, for the reason that is told"
+      "0:the store is intact",
+      "1:the store was repaired (with --dry-run: would be repaired)",
+      "2:the store could not be repaired"
     },
     mixinStandardHelpOptions = true)
 final class LsmRepairCommand implements Callable<Integer> {
   @Mixin private LsmCommand.Directory directory = new LsmCommand.Directory();
 
-  @Option(names = "--dry-run", description = "tell what would be done, and change nothing")
+  @Option(names = "--dry-run", description = "report what would be done without changing anything")
   private boolean dryRun;
 
   @Option(
       names = "--name",
       paramLabel = "ID=NAME",
-      description = "the name of an index of which only the id is known any more")
+      description = "supply the name of an index of which only the id has survived")
   private Map<Integer, String> names = new LinkedHashMap<>();
 
   @Override
@@ -41,7 +41,7 @@ final class LsmRepairCommand implements Callable<Integer> {
     try {
       report = Repair.run(directory.path, dryRun, names);
     } catch (IOException e) {
-      System.err.println("troupe: " + directory.path + " is not repaired: " + e.getMessage());
+      System.err.println("troupe: " + directory.path + " could not be repaired: " + e.getMessage());
       return 2;
     }
     report.losses().forEach(System.out::println);

@@ -9,7 +9,7 @@ import picocli.CommandLine.Mixin;
 /** {@code troupe lsm stats DIR}. */
 @Command(
     name = "stats",
-    description = "Count tables, bytes and entries of each level of a store.",
+    description = "Print the number of tables, bytes and entries in each level of a store.",
     mixinStandardHelpOptions = true)
 final class LsmStatsCommand implements Callable<Integer> {
   @Mixin private LsmCommand.Directory directory = new LsmCommand.Directory();

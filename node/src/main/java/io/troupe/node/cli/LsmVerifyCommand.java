@@ -10,8 +10,8 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "verify",
     description =
-        "Read every byte of a store and tell what does not hold; exit status 1 when anything is"
-            + " wrong. Notes are what a crash leaves: they are not wrong.",
+        "Read the whole store and report any damage. Notes describe harmless leftovers of"
+            + " a crash. Exit status 1 if the store is damaged.",
     mixinStandardHelpOptions = true)
 final class LsmVerifyCommand implements Callable<Integer> {
   /** Says which node the store belongs to; the engine does not know it. */

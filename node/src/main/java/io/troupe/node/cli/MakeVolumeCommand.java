@@ -20,14 +20,14 @@ import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.TypeConversionException;
 
 /** {@code troupe mkvol NAME}. */
-@Command(name = "mkvol", description = "Make a volume.", mixinStandardHelpOptions = true)
+@Command(name = "mkvol", description = "Create a volume.", mixinStandardHelpOptions = true)
 final class MakeVolumeCommand implements Callable<Integer> {
   private static final int OCTAL = 8;
 
   @ParentCommand private @Nullable TroupeCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
-  @Parameters(paramLabel = "NAME", description = "its name")
+  @Parameters(paramLabel = "NAME", description = "name of the volume")
   private String name = "";
 
   @Option(
@@ -35,36 +35,39 @@ final class MakeVolumeCommand implements Callable<Integer> {
       paramLabel = "SIZE",
       converter = ByteSize.Converter.class,
       description =
-          "of new files: a power of two from 4KiB to 1MiB (default: troupe.volume.object-size)")
+          "object size of new files: a power of two from 4KiB to 1MiB (default:"
+              + " troupe.volume.object-size)")
   private @Nullable Integer objectSize;
 
   @Option(
       names = "--width",
       paramLabel = "N",
-      description = "over how many OSDs new files are striped (default: troupe.volume.width)")
+      description =
+          "number of OSDs across which each new file is striped (default: troupe.volume.width)")
   private @Nullable Integer width;
 
   @Option(
       names = "--replicas",
       paramLabel = "N",
       description =
-          "on how many OSDs the content of new files is kept, 1 to 7; of 2 both have to be there, 3"
-              + " can lose one (default: troupe.volume.replicas)")
+          "number of replicas of file data, 1 to 7; 2 replicas need both OSDs online, 3"
+              + " tolerate the loss of one (default: troupe.volume.replicas)")
   private @Nullable Integer replicas;
 
   @Option(
       names = "--metadata-replicas",
       paramLabel = "N",
       description =
-          "on how many MRCs its metadata are kept (default: troupe.volume.metadata-replicas)")
+          "number of MRCs that store the volume's metadata (default:"
+              + " troupe.volume.metadata-replicas)")
   private @Nullable Integer metadataReplicas;
 
   @Option(
       names = "--partitions",
       paramLabel = "N",
       description =
-          "over how many partitions its directories are spread, each of which may be served by"
-              + " another MRC: 1 to 64 (default: troupe.volume.partitions)")
+          "number of metadata partitions, 1 to 64; each can be served by a different MRC"
+              + " (default: troupe.volume.partitions)")
   private @Nullable Integer partitions;
 
   @Option(
@@ -72,9 +75,9 @@ final class MakeVolumeCommand implements Callable<Integer> {
       paramLabel = "WHEN",
       converter = DurabilityConverter.class,
       description =
-          "when its metadata are on the disk: always (before a change is acknowledged) or interval"
-              + " (within troupe.mrc.sync-interval, or when an fsync asks; default:"
-              + " troupe.mrc.durability of the node that serves the directory)")
+          "when metadata changes reach the disk: always (before they are acknowledged) or"
+              + " interval (within troupe.mrc.sync-interval, or at an fsync) (default:"
+              + " troupe.mrc.durability on the master of the DIR)")
   private @Nullable MetadataDurability durability;
 
   @Option(
@@ -85,10 +88,16 @@ final class MakeVolumeCommand implements Callable<Integer> {
       description = "permissions of the root directory, octal (default: ${DEFAULT-VALUE})")
   private int mode;
 
-  @Option(names = "--uid", description = "owner of the root directory (default: the current user)")
+  @Option(
+      names = "--uid",
+      paramLabel = "UID",
+      description = "owner of the root directory (default: the current user)")
   private @Nullable Integer uid;
 
-  @Option(names = "--gid", description = "group of the root directory (default: the current group)")
+  @Option(
+      names = "--gid",
+      paramLabel = "GID",
+      description = "group of the root directory (default: the current group)")
   private @Nullable Integer gid;
 
   @Override
@@ -143,8 +152,8 @@ final class MakeVolumeCommand implements Callable<Integer> {
   static Optional<String> warning(int copies) {
     return copies == 2
         ? Optional.of(
-            "with 2 copies both OSDs have to be there: the loss of one puts content out of reach"
-                + " for good, though the other has it. 3 copies can lose one")
+            "2 replicas need both OSDs online: if one is lost, the data stays unavailable"
+                + " although the other has a copy. 3 replicas tolerate the loss of one OSD")
         : Optional.empty();
   }
 

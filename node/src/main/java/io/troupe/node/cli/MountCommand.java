@@ -35,7 +35,8 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "mount",
     description =
-        "Mount a volume and serve it until it is unmounted. If this process dies, another one goes on with the mount.",
+        "Mount a volume and serve it in the foreground until it is unmounted. If this"
+            + " process dies, a new one takes over the mount.",
     mixinStandardHelpOptions = true)
 final class MountCommand implements Callable<Integer> {
   private static final long STOP_SECONDS = 40;
@@ -46,10 +47,10 @@ final class MountCommand implements Callable<Integer> {
   @Mixin private final ConsistencyOption consistency = new ConsistencyOption();
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
-  @Parameters(index = "0", paramLabel = "VOLUME", description = "its name")
+  @Parameters(index = "0", paramLabel = "VOLUME", description = "name of the volume")
   private String volume = "";
 
-  @Parameters(index = "1", paramLabel = "DIR", description = "where to mount")
+  @Parameters(index = "1", paramLabel = "DIR", description = "mount point")
   private Path directory = Path.of("");
 
   @Override
@@ -65,7 +66,9 @@ final class MountCommand implements Callable<Integer> {
       left.ifPresent(
           l ->
               System.err.printf(
-                  "troupe: the process of the mount on %s has died; Linux before 6.9 cannot hand a mount over, so it is mounted anew, and what was open there has to be opened again%n",
+                  "troupe: the process that served the mount on %s has died. Linux before 6.9"
+                      + " cannot hand over a mount, so the volume is mounted again and programs must"
+                      + " reopen their files%n",
                   directory));
       if (left.isEmpty()) { // else what is left stays until there is something in its place
         FuseMount.check(directory);

@@ -14,7 +14,7 @@ record MountOption(String volume, Path directory) {
     public MountOption convert(String text) {
       int equals = text.indexOf('=');
       if (equals < 1 || equals == text.length() - 1) {
-        throw new TypeConversionException("not a mount (VOLUME=DIR): " + text);
+        throw new TypeConversionException("expected VOLUME=DIR, not " + text);
       }
       return new MountOption(text.substring(0, equals), Path.of(text.substring(equals + 1)));
     }
@@ -25,8 +25,7 @@ record MountOption(String volume, Path directory) {
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory)) {
       if (files.iterator().hasNext()) {
         System.err.printf(
-            "troupe: %s is not empty: what is in it cannot be seen while a volume is mounted"
-                + " there%n",
+            "troupe: %s is not empty: its contents are hidden while the volume is mounted%n",
             directory);
       }
     } catch (IOException e) {

@@ -14,7 +14,7 @@ record MountedPath(Path real, MountTable.Mount mount) {
         real,
         MountTable.read()
             .holding(real)
-            .orElseThrow(() -> new CommandFailure(path + " is in no mounted Troupe volume")));
+            .orElseThrow(() -> new CommandFailure(path + " is not in a mounted Troupe volume")));
   }
 
   /** From the root of the volume. */
@@ -28,7 +28,9 @@ record MountedPath(Path real, MountTable.Mount mount) {
     Attributes known = troupe.await(volume.stat(inVolume()));
     if (!inode.equals(known.inode())) {
       throw new CommandFailure(
-          real + " is not what the cluster knows by that path; --node names the right one");
+          real
+              + " does not match the file at that path in this cluster; pass the mount's cluster"
+              + " with --node");
     }
     return known;
   }

@@ -28,7 +28,9 @@ import picocli.CommandLine.Spec;
 /** {@code troupe node}: one node of a cluster, in the foreground. */
 @Command(
     name = "node",
-    description = "Run one node of a cluster with the given roles. Ctrl-C or SIGTERM stops it.",
+    description =
+        "Run a cluster node with the given roles in the foreground. Ctrl-C or SIGTERM"
+            + " stops it.",
     mixinStandardHelpOptions = true)
 final class NodeCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
@@ -39,40 +41,51 @@ final class NodeCommand implements Callable<Integer> {
       names = "--roles",
       paramLabel = "ROLE",
       split = ",",
-      description = "what the node does: ${COMPLETION-CANDIDATES}; with --join as the token says")
+      description =
+          "roles of the node: ${COMPLETION-CANDIDATES} (default with --join: the roles in"
+              + " the token)")
   private List<Role> roles = List.of();
 
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description = "what the node stores; with --join by default where troupe up has it")
+      description = "data directory (default with --join: that of troupe up)")
   private @Nullable Path data;
 
   @Option(
       names = "--join",
       paramLabel = "TOKEN",
       description =
-          "of troupe invite: fetches a key, and joins that cluster; may stay for later starts")
+          "join a secured cluster with a token from troupe invite, or @FILE to read it from"
+              + " a file; the option can stay for later starts")
   private @Nullable String join;
 
   @Option(
       names = "--seed",
       paramLabel = "HOST[:PORT]",
       description =
-          "a node to join the cluster through; repeatable; none: this node begins a cluster, a closed one. A closed one on another machine takes --join")
+          "an existing node to join the cluster through; repeatable. Without it, the node"
+              + " starts a new secured cluster. To join a secured cluster on another machine,"
+              + " use --join")
   private List<String> seeds = new ArrayList<>();
 
-  @Option(names = "--host", paramLabel = "HOST", description = "address that others reach it by")
+  @Option(
+      names = "--host",
+      paramLabel = "HOST",
+      description = "address at which other nodes and clients reach this node")
   private @Nullable String host;
 
-  @Option(names = "--port", paramLabel = "PORT", description = "its port, 0 for a free one")
+  @Option(
+      names = "--port",
+      paramLabel = "PORT",
+      description = "port to listen on, 0 for any free port (default: troupe.node.port)")
   private @Nullable Integer port;
 
   @Option(
       names = "--mount",
       paramLabel = "VOLUME=DIR",
       converter = MountOption.Converter.class,
-      description = "mount a volume; repeatable; needs role gateway")
+      description = "also mount a volume; repeatable; requires role gateway")
   private List<MountOption> mounts = List.of();
 
   @Override
@@ -85,7 +98,7 @@ final class NodeCommand implements Callable<Integer> {
       roles = token.orElseThrow().roles().stream().sorted().toList();
     }
     if (!mounts.isEmpty() && !roles.contains(Role.GATEWAY)) {
-      throw new CommandFailure("--mount needs role gateway");
+      throw new CommandFailure("--mount requires role gateway");
     }
     Map<String, Object> decided = new HashMap<>();
     if (host != null) {

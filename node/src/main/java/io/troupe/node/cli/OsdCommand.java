@@ -10,7 +10,7 @@ import picocli.CommandLine.Spec;
 /** {@code troupe osd}: who keeps the content of files. */
 @Command(
     name = "osd",
-    description = "Show OSDs, and empty and remove those that are to go.",
+    description = "List, drain and remove OSDs.",
     mixinStandardHelpOptions = true,
     subcommands = {
       OsdListCommand.class,

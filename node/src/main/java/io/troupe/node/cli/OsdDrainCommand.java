@@ -12,8 +12,9 @@ import picocli.CommandLine.Command;
 @Command(
     name = "drain",
     description =
-        "Have an OSD hold nothing any more, while its files are in use: new ones go to others, its"
-            + " files with one copy, and one after the other its places in sets of OSDs.",
+        "Move all data off an OSD while the files stay in use. New files go to other"
+            + " OSDs, unreplicated files are migrated, and the OSD is replaced in one"
+            + " replica set after another.",
     mixinStandardHelpOptions = true)
 final class OsdDrainCommand extends OsdLeavingCommand {
   /** An OSD counts its files within some seconds, if its version does. */
@@ -30,7 +31,7 @@ final class OsdDrainCommand extends OsdLeavingCommand {
   void begin(Outside troupe, DirectoryView view, NodeId node) throws InterruptedException {
     troupe.ask(() -> troupe.client().drainOsd(node, true));
     begunAt = System.nanoTime();
-    System.err.println("OSD " + node + " drains; troupe osd undrain takes that back");
+    System.err.println("OSD " + node + " drains; troupe osd undrain cancels this");
   }
 
   @Override
@@ -50,7 +51,7 @@ final class OsdDrainCommand extends OsdLeavingCommand {
 
   @Override
   String text(OsdLeaving now) {
-    return now.text() + files(now).map(f -> "; " + f + " still to go").orElse("");
+    return now.text() + files(now).map(f -> "; " + f + " left to migrate").orElse("");
   }
 
   @Override
@@ -60,7 +61,7 @@ final class OsdDrainCommand extends OsdLeavingCommand {
             left -> {
               throw new CommandFailure(left);
             });
-    return "OSD " + now.node() + " is empty: stop it, and troupe osd remove it";
+    return "OSD " + now.node() + " is empty: stop it, then run troupe osd remove";
   }
 
   /** What is still to be done by hand before its node may be stopped. */
@@ -71,17 +72,17 @@ final class OsdDrainCommand extends OsdLeavingCommand {
           .filter(osd -> OsdRow.keepsMetadata(now.view(), osd))
           .map(
               osd ->
-                  ("OSD %s has no content any more, but its node keeps metadata. Do not stop it"
-                          + " before another one has its place: troupe partition replace, troupe"
-                          + " directory replace")
+                  ("OSD %s holds no more data, but its node stores metadata. Replace the node before"
+                          + " you stop it: troupe partition replace, troupe directory replace")
                       .formatted(osd.node()));
     }
-    String files = files(now).orElse("files with one copy");
+    String files = files(now).orElse("unreplicated files");
     String why =
         now.osd()
             .flatMap(ServiceRecord::stays)
-            .orElse("it runs an earlier version, which moves none");
-    return Optional.of("OSD %s is not empty: %s stay on it: %s".formatted(now.node(), files, why));
+            .orElse("it runs an older release that cannot migrate files");
+    return Optional.of(
+        "OSD %s is not empty: %s remain on it: %s".formatted(now.node(), files, why));
   }
 
   /** Those that it still has alone, as far as it has counted them. */
@@ -94,7 +95,7 @@ final class OsdDrainCommand extends OsdLeavingCommand {
                     .map(
                         n ->
                             n == 0
-                                ? "files without content"
+                                ? "empty files"
                                 : "%s with one copy (%s)"
                                     .formatted(
                                         Words.count(n, "file"),

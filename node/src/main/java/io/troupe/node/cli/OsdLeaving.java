@@ -37,8 +37,8 @@ record OsdLeaving(DirectoryView view, List<PartitionStatus> told, NodeId node) {
   String text() {
     List<OsdSet> left = left();
     return left.isEmpty()
-        ? "no set of OSDs needs it any more"
-        : Words.count(left.size(), "set") + " of OSDs still to go; " + underWay(left);
+        ? "no replica set needs it any more"
+        : Words.count(left.size(), "replica set") + " left to move; " + underWay(left);
   }
 
   Map<String, Object> json() {
@@ -68,11 +68,11 @@ record OsdLeaving(DirectoryView view, List<PartitionStatus> told, NodeId node) {
       return copied;
     }
     if (view.sets().stream().anyMatch(s -> !s.keepers().isSettled())) {
-      return "copies of other sets are made first";
+      return "other sets are backfilled first";
     }
     if (!view.isOnline(node) && osd().filter(r -> !r.isGivenUp()).isPresent()) {
-      return "it is away: others get its places after troupe.osd.replace-after, or at once by"
-          + " troupe osd remove";
+      return "it is offline: other OSDs replace it after troupe.osd.replace-after, or"
+          + " immediately after troupe osd remove";
     }
     Optional<NodeId> away =
         left.stream()
@@ -80,11 +80,11 @@ record OsdLeaving(DirectoryView view, List<PartitionStatus> told, NodeId node) {
             .filter(n -> !n.equals(node) && !view.isOnline(n))
             .findFirst();
     if (away.isPresent()) {
-      return "waits for OSD " + name(away.get()) + ", which is away, or for another in its place";
+      return "waiting for offline OSD " + name(away.get()) + " to return or be replaced";
     }
     return left.stream().anyMatch(this::canMove)
-        ? "the next one begins in some seconds"
-        : "no other OSD has room for them: start one more";
+        ? "the next set starts in a few seconds"
+        : "no other OSD has enough free space: add an OSD";
   }
 
   /** Who comes into a set, and how much of it that one has. */
@@ -99,7 +99,7 @@ record OsdLeaving(DirectoryView view, List<PartitionStatus> told, NodeId node) {
         .findFirst()
         .map(
             to ->
-                "set %d is copied to %s: %d %%"
+                "copying set %d to %s: %d %%"
                     .formatted(
                         set.number(),
                         name(to),
@@ -108,7 +108,7 @@ record OsdLeaving(DirectoryView view, List<PartitionStatus> told, NodeId node) {
                             .mapToInt(MemberStatus::percent)
                             .findFirst()
                             .orElse(0)))
-        .orElse("set %d has its new copy, and takes leave of the old one".formatted(set.number()));
+        .orElse("set %d has its new replica and is removing the old one".formatted(set.number()));
   }
 
   private boolean canMove(OsdSet set) {

@@ -20,13 +20,17 @@ abstract class OsdLeavingCommand implements Callable<Integer> {
   @ParentCommand private @Nullable OsdCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
-  @Parameters(paramLabel = "NODE", description = "uuid, its beginning, or address")
+  @Parameters(
+      paramLabel = "NODE",
+      description = "the node's UUID, a prefix of the UUID, or its address")
   private String name = "";
 
-  @Option(names = "--no-wait", description = "return as soon as it is noted")
+  @Option(
+      names = "--no-wait",
+      description = "return as soon as the cluster has recorded the request")
   private boolean noWait;
 
-  @Option(names = "--json", description = "how far it is for machines, a line each time")
+  @Option(names = "--json", description = "print progress as one JSON object per line")
   private boolean json;
 
   /** Whom the name stands for. */

@@ -13,14 +13,14 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "list",
     description =
-        "List OSDs: their space, in how many sets of OSDs they keep copies, how many of these they"
-            + " serve, how much has no other copy, and their load.",
+        "List the OSDs with their capacity, replica sets, masterships, unreplicated data"
+            + " and load.",
     mixinStandardHelpOptions = true)
 final class OsdListCommand implements Callable<Integer> {
   @ParentCommand private @Nullable OsdCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
-  @Option(names = "--json", description = "for machines")
+  @Option(names = "--json", description = "print JSON")
   private boolean json;
 
   @Override

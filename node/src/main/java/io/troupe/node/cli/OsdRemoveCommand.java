@@ -16,8 +16,8 @@ import picocli.CommandLine.Command;
 @Command(
     name = "remove",
     description =
-        "Take an OSD that is gone for good, or empty and stopped, off the list. What it had copies"
-            + " of is copied to others at once. It stays where anything would be lost by that.",
+        "Remove an OSD that is permanently lost, or drained and stopped. Its replicas are"
+            + " recreated on other OSDs immediately. Refuses if data would be lost.",
     mixinStandardHelpOptions = true)
 final class OsdRemoveCommand extends OsdLeavingCommand {
   /** More than a node is silent before it counts as offline. */
@@ -37,7 +37,7 @@ final class OsdRemoveCommand extends OsdLeavingCommand {
     keeps(now, whenTakenOver(troupe, now, node), node)
         .ifPresent(
             why -> {
-              throw new CommandFailure("OSD " + node + " is not removed: " + why);
+              throw new CommandFailure("OSD " + node + " was not removed: " + why);
             });
     troupe.ask(() -> troupe.client().giveUpNode(node));
   }
@@ -85,43 +85,44 @@ final class OsdRemoveCommand extends OsdLeavingCommand {
       return Optional.empty(); // once more, to see how far it is
     }
     if (!status.record().has(Role.OSD)) {
-      return Optional.of("it is none");
+      return Optional.of("the node has no role osd");
     }
     if (status.online() && !OsdRow.of(view, told, status).isEmpty()) {
       return Optional.of(
           (cameAfterAnother(view, status)
-                  ? "the one that had its address before is removed; this one runs, and has"
-                      + " content. Where it is to go, too: troupe osd drain "
-                  : "it runs, and has content: troupe osd drain ")
+                  ? "the previous OSD at this address is already removed; this one is running and"
+                      + " holds data. To remove it too, first run troupe osd drain "
+                  : "it is running and holds data: first run troupe osd drain ")
               + node);
     }
     if (OsdRow.keepsMetadata(view, status.record())) {
       return Optional.of(
-          "its node keeps metadata, too: troupe partition replace, troupe directory replace");
+          "its node also stores metadata: first run troupe partition replace or troupe"
+              + " directory replace");
     }
     if (status.online()) {
-      return Optional.of("it is empty, but runs: stop its node first");
+      return Optional.of("it is empty but still running: stop its node first");
     }
     long waiting = Copies.of(view, told).waitingFor(node);
     if (waiting > 0) {
       return Optional.of(
-          ("%s of OSDs cannot be read before most of their OSDs are there: start it again. No"
-                  + " copies are made of them without it, and troupe give-up does not change that")
-              .formatted(Words.count(waiting, "set")));
+          ("without it there is no quorum in %s: restart it. The data cannot be read or"
+                  + " backfilled until then, even after troupe decommission")
+              .formatted(Words.count(waiting, "replica set")));
     }
     if (OsdRow.mayHaveOnlyCopies(view, status.record())) {
       return Optional.of(
-          "files with one copy lie on it: start it again, or say that they are lost: troupe give-up"
-              + " "
+          "it holds unreplicated files: restart it, or accept their loss with troupe"
+              + " decommission "
               + node);
     }
     long needed = needing(view, told, node);
     return needed == 0
         ? Optional.empty()
         : Optional.of(
-            ("of %s of OSDs no other one is known to have everything: wait until the others are"
-                    + " there, or say that it is lost: troupe give-up %s")
-                .formatted(Words.count(needed, "set"), node));
+            ("no other OSD is known to have a complete replica of %s: wait for the other OSDs,"
+                    + " or accept the loss with troupe decommission %s")
+                .formatted(Words.count(needed, "replica set"), node));
   }
 
   /** Who asks once more for the old one by its address is not to drain the new one. */

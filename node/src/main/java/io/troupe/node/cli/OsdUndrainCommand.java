@@ -14,16 +14,18 @@ import picocli.CommandLine.ParentCommand;
 /** {@code troupe osd undrain}. */
 @Command(
     name = "undrain",
-    description = "Let an OSD hold something again.",
+    description = "Cancel a drain, so that the OSD receives new data again.",
     mixinStandardHelpOptions = true)
 final class OsdUndrainCommand implements Callable<Integer> {
   @ParentCommand private @Nullable OsdCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
-  @Parameters(paramLabel = "NODE", description = "uuid, its beginning, or address")
+  @Parameters(
+      paramLabel = "NODE",
+      description = "the node's UUID, a prefix of the UUID, or its address")
   private String name = "";
 
-  @Option(names = "--json", description = "for machines")
+  @Option(names = "--json", description = "print JSON")
   private boolean json;
 
   @Override

@@ -20,7 +20,9 @@ abstract class PartitionChangeCommand extends ChangeCommand {
       index = "0",
       paramLabel = "VOLUME[/N]",
       converter = PartitionName.Converter.class,
-      description = "the partition; without a number 0, or for replace all that OLD keeps")
+      description =
+          "the partition; N defaults to 0, or for replace to all partitions of which OLD is"
+              + " a member")
   private PartitionName partition = new PartitionName("");
 
   @Override
@@ -60,7 +62,7 @@ abstract class PartitionChangeCommand extends ChangeCommand {
             .filter(r -> concerned().contains(r.name()))
             .toList();
     if (rows.size() < concerned().size()) {
-      throw new CommandFailure(what() + " is gone");
+      throw new CommandFailure(what() + " no longer exists");
     }
     return new State(
         rows.stream().map(PartitionRow::keptBy).toList(),
@@ -68,13 +70,16 @@ abstract class PartitionChangeCommand extends ChangeCommand {
   }
 
   private abstract static class OfOneNode extends PartitionChangeCommand {
-    @Parameters(index = "1", paramLabel = "NODE", description = "uuid, its beginning, or address")
+    @Parameters(
+        index = "1",
+        paramLabel = "NODE",
+        description = "the node's UUID, a prefix of the UUID, or its address")
     String node = "";
   }
 
   @Command(
       name = "move",
-      description = "Make another member the master.",
+      description = "Make another member the master of a partition.",
       mixinStandardHelpOptions = true)
   static final class Move extends OfOneNode {
     @Override
@@ -85,7 +90,7 @@ abstract class PartitionChangeCommand extends ChangeCommand {
 
   @Command(
       name = "add",
-      description = "Have one more MRC keep the partition.",
+      description = "Add an MRC to the members of a partition.",
       mixinStandardHelpOptions = true)
   static final class Add extends OfOneNode {
     @Override
@@ -96,7 +101,7 @@ abstract class PartitionChangeCommand extends ChangeCommand {
 
   @Command(
       name = "remove",
-      description = "Have one MRC fewer keep the partition; not the last one.",
+      description = "Remove a member of a partition. The last member cannot be removed.",
       mixinStandardHelpOptions = true)
   static final class Remove extends OfOneNode {
     @Override
@@ -107,13 +112,21 @@ abstract class PartitionChangeCommand extends ChangeCommand {
 
   @Command(
       name = "replace",
-      description = "Have one MRC keep the partition in the place of another, which may be lost.",
+      description =
+          "Replace a member of a partition with another MRC. The old member may be offline.",
       mixinStandardHelpOptions = true)
   static final class Replace extends PartitionChangeCommand {
-    @Parameters(index = "1", paramLabel = "OLD", description = "uuid, its beginning, or address")
+    @Parameters(
+        index = "1",
+        paramLabel = "OLD",
+        description = "the member to replace: its UUID, a prefix of the UUID, or its address")
     private String old = "";
 
-    @Parameters(index = "2", paramLabel = "NEW", description = "uuid, its beginning, or address")
+    @Parameters(
+        index = "2",
+        paramLabel = "NEW",
+        description =
+            "a running node with role mrc: its UUID, a prefix of the UUID, or its address")
     private String by = "";
 
     private List<PartitionName> concerned = List.of();
@@ -141,7 +154,8 @@ abstract class PartitionChangeCommand extends ChangeCommand {
               .mapToObj(i -> new PartitionName(name, i))
               .toList();
       if (kept.isEmpty()) {
-        throw new CommandFailure("node " + node + " keeps no partition of volume " + name);
+        throw new CommandFailure(
+            "node " + node + " is not a member of any partition of volume " + name);
       }
       return kept;
     }

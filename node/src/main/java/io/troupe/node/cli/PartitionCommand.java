@@ -10,7 +10,7 @@ import picocli.CommandLine.Spec;
 /** {@code troupe partition}: who keeps the metadata of volumes. */
 @Command(
     name = "partition",
-    description = "Show and change which MRCs keep the metadata of volumes.",
+    description = "Show and change which MRCs store each volume's metadata.",
     mixinStandardHelpOptions = true,
     subcommands = {
       PartitionListCommand.class,

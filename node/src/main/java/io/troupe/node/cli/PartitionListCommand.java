@@ -14,16 +14,16 @@ import picocli.CommandLine.ParentCommand;
 /** {@code troupe partition list}. */
 @Command(
     name = "list",
-    description = "List partitions with their members, and how much of it each of them has.",
+    description = "List the partitions, their members, and how far each member has caught up.",
     mixinStandardHelpOptions = true)
 final class PartitionListCommand implements Callable<Integer> {
   @ParentCommand private @Nullable PartitionCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
-  @Parameters(paramLabel = "VOLUME", arity = "0..1", description = "only of that volume")
+  @Parameters(paramLabel = "VOLUME", arity = "0..1", description = "list only this volume")
   private @Nullable String volume;
 
-  @Option(names = "--json", description = "for machines")
+  @Option(names = "--json", description = "print JSON")
   private boolean json;
 
   @Override

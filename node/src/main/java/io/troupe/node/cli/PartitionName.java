@@ -31,7 +31,7 @@ record PartitionName(String volume, int number, boolean isNumbered) {
             : new PartitionName(
                 text.substring(0, slash), Integer.parseInt(text.substring(slash + 1)));
       } catch (NumberFormatException e) {
-        throw new TypeConversionException("not a partition (VOLUME or VOLUME/NUMBER): " + text);
+        throw new TypeConversionException("expected VOLUME or VOLUME/NUMBER, not " + text);
       }
     }
   }
@@ -94,10 +94,8 @@ record PartitionName(String volume, int number, boolean isNumbered) {
     if (found.size() != 1) {
       throw new CommandFailure(
           found.isEmpty()
-              ? "no node is called " + text + "; troupe status lists them"
-              : "several nodes are called "
-                  + text
-                  + ": name the one by its uuid, which troupe status shows");
+              ? "no node matches " + text + "; troupe status lists them"
+              : "several nodes match " + text + ": specify the UUID, which troupe status shows");
     }
     return found.getFirst().record().node();
   }

@@ -27,20 +27,22 @@ final class ProofOptions {
       names = "--user",
       paramLabel = "NAME",
       description =
-          "by the password of that user, from the terminal or the first line of standard input (default: your name on this machine)")
+          "log in as this user, with a password from the terminal or the first line of"
+              + " standard input (default: your local user name)")
   private String user = System.getProperty("user.name");
 
   @Option(
       names = "--token",
       paramLabel = "FILE",
-      description = "by the token of an OpenID provider in that file; - is standard input")
+      description = "log in with the OpenID token in this file; - reads standard input")
   private @Nullable String token;
 
   @Option(
       names = "--certificate",
       paramLabel = "FILE",
       description =
-          "by your certificate and its private key, as PEM, or as PKCS#12 with troupe.tls.password-file")
+          "log in with this certificate and its private key, as PEM, or as PKCS#12 with"
+              + " troupe.tls.password-file")
   private @Nullable Path certificate;
 
   /** The kind of proof, and what goes with it. */
@@ -62,7 +64,8 @@ final class ProofOptions {
       password = typed == null ? "" : new String(typed);
     } else if (isTyped()) {
       throw new CommandFailure(
-          "the password would show as it is typed: do not redirect the output, or pipe the password in");
+          "cannot hide the password while the output is redirected: remove the redirection,"
+              + " or pipe the password in");
     } else {
       password = firstLine(System.in);
     }
@@ -99,13 +102,13 @@ final class ProofOptions {
       return text(in.readNBytes(MOST_BYTES + 1), "token").strip();
     } catch (IOException e) {
       // Neither with the name nor with the cause: it may be the token itself.
-      throw new CommandFailure("cannot read the file that --token names; - reads standard input");
+      throw new CommandFailure("cannot read the file given with --token; use - for standard input");
     }
   }
 
   private static String text(byte[] bytes, String what) {
     if (bytes.length > MOST_BYTES) {
-      throw new CommandFailure("a " + what + " has up to " + MOST_BYTES + " bytes");
+      throw new CommandFailure("a " + what + " can have at most " + MOST_BYTES + " bytes");
     }
     return new String(bytes, StandardCharsets.UTF_8);
   }

@@ -29,8 +29,7 @@ import picocli.CommandLine.ParentCommand;
 /** {@code troupe quota}: lists them. */
 @Command(
     name = "quota",
-    description =
-        "List the quotas of volumes, directories, users and groups, and what is used of them.",
+    description = "List the quotas of volumes, directories, users and groups, with their usage.",
     mixinStandardHelpOptions = true,
     subcommands = QuotaSetCommand.class)
 final class QuotaCommand implements Callable<Integer> {
@@ -39,13 +38,18 @@ final class QuotaCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
-  @Parameters(paramLabel = "VOLUME", arity = "0..1", description = "its name (default: all)")
+  @Parameters(
+      paramLabel = "VOLUME",
+      arity = "0..1",
+      description = "name of the volume (default: all volumes)")
   private @Nullable String volume;
 
-  @Option(names = "--all", description = "also who has no limit, in a volume that has any")
+  @Option(
+      names = "--all",
+      description = "also list users and groups without a limit, in volumes that have quotas")
   private boolean all;
 
-  @Option(names = "--json", description = "for machines")
+  @Option(names = "--json", description = "print JSON")
   private boolean json;
 
   private record Row(String volume, String name, Quota quota) {

@@ -26,7 +26,9 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "set",
     description =
-        "Limit a volume, a directory, or a user or group in a volume. Nothing is moved or linked into or out of a directory that has had a quota: mv copies.",
+        "Set the quota of a volume, a directory, or a user or group in a volume. Once a"
+            + " directory has had a quota, files cannot be renamed or linked into or out of"
+            + " it, so mv copies them.",
     mixinStandardHelpOptions = true)
 final class QuotaSetCommand implements Callable<Integer> {
   private static final long LOOKUP_SECONDS = 10;
@@ -35,30 +37,37 @@ final class QuotaSetCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
-  @Parameters(paramLabel = VolumePath.LABEL, description = "what is limited")
+  @Parameters(paramLabel = VolumePath.LABEL, description = "the volume or directory to limit")
   private String place = "";
 
   @Option(
       names = "--user",
       paramLabel = "USER",
       description =
-          "what this one owns in the volume; a number of the cluster, or a name that this machine knows")
+          "limit the files of this user: a uid of the cluster, or a user name known on this"
+              + " machine")
   private @Nullable String user;
 
-  @Option(names = "--group", paramLabel = "GROUP", description = "the same of a group")
+  @Option(
+      names = "--group",
+      paramLabel = "GROUP",
+      description =
+          "limit the files of this group: a gid of the cluster, or a group name known on"
+              + " this machine")
   private @Nullable String group;
 
   @Option(
       names = "--bytes",
       paramLabel = "SIZE",
       converter = ByteSize.LongConverter.class,
-      description = "sum of the files' sizes, as 100GiB; 0 for no limit (default: as it is)")
+      description =
+          "maximum total size of the files, such as 100GiB; 0 for no limit (default: unchanged)")
   private @Nullable Long bytes;
 
   @Option(
       names = "--files",
       paramLabel = "NUMBER",
-      description = "files, directories and all else; 0 for no limit (default: as it is)")
+      description = "maximum number of inodes; 0 for no limit (default: unchanged)")
   private @Nullable Long files;
 
   @Override
@@ -68,12 +77,12 @@ final class QuotaSetCommand implements Callable<Integer> {
         || (bytes != null && bytes < 0)
         || (files != null && files < 0)) {
       throw new ParameterException(
-          spec.commandLine(), "name a limit, by --bytes or --files, of 0 or more");
+          spec.commandLine(), "specify a limit of 0 or more with --bytes or --files");
     }
     if (Stream.of(user != null, group != null, !named.path().equals("/")).filter(is -> is).count()
         > 1) {
       throw new ParameterException(
-          spec.commandLine(), "a quota is of one of a directory, a user and a group");
+          spec.commandLine(), "specify only one of a directory, --user and --group");
     }
     Optional<Account> owner = owner();
     try (Outside troupe =
@@ -140,10 +149,10 @@ final class QuotaSetCommand implements Callable<Integer> {
         new String(getent.getInputStream().readAllBytes(), StandardCharsets.UTF_8).split(":", -1);
     if (getent.waitFor() != 0 || fields.length < 3 || !fields[0].equals(name)) {
       throw new CommandFailure(
-          "this machine knows no "
+          "this machine has no "
               + (database.equals("group") ? "group " : "user ")
               + name
-              + "; name the number");
+              + "; specify the numeric id");
     }
     return Integer.parseUnsignedInt(fields[2]);
   }

@@ -13,12 +13,14 @@ import picocli.CommandLine.Parameters;
 @Command(
     name = "remount",
     description =
-        "Have a new process go on with a mount of \"troupe mount\", after an upgrade or a change of its configuration file. Files stay open and locked; programs notice a pause.",
+        "Restart the process of a troupe mount without unmounting, after an upgrade or a"
+            + " change of its configuration file. Open files and locks survive; programs"
+            + " see a short pause.",
     mixinStandardHelpOptions = true)
 final class RemountCommand implements Callable<Integer> {
   private static final Duration LIMIT = Duration.ofSeconds(10);
 
-  @Parameters(paramLabel = "DIR", description = "where the volume is mounted")
+  @Parameters(paramLabel = "DIR", description = "mount point")
   private Path directory = Path.of("");
 
   @Override
@@ -30,24 +32,26 @@ final class RemountCommand implements Callable<Integer> {
     Server before =
         server(
             mount,
-            "ends with its process, as those of nodes do, those of earlier versions and all before Linux 6.9");
+            "cannot be taken over (this needs troupe mount of release 0.2 or later, and Linux"
+                + " 6.9 or later)");
     Optional<ProcessHandle> process =
         ProcessHandle.of(before.pid())
             .filter(p -> before.namespace().equals(Server.ofThisProcess().namespace()));
     if (process.isEmpty() || !process.get().destroyForcibly()) {
       throw new CommandFailure(
-          "cannot end process %d, which serves %s; call this as its user, and in its container"
+          ("cannot stop process %d, which serves %s; run this command as the same user and"
+                  + " in the same container")
               .formatted(before.pid(), directory));
     }
     long end = System.nanoTime() + LIMIT.toNanos();
     Server now = before;
     while (now.equals(before) && System.nanoTime() - end < 0) {
       Thread.sleep(50);
-      now = server(mount, "was not taken over: its log says why");
+      now = server(mount, "was not taken over (see its log)");
     }
     if (now.equals(before)) {
       throw new CommandFailure(
-          "process " + before.pid() + " does not end; it still serves " + directory);
+          "process " + before.pid() + " has not exited and still serves " + directory);
     }
     System.out.printf("Process %d serves %s now%n", now.pid(), directory);
     return 0;

@@ -14,17 +14,16 @@ import picocli.CommandLine.ParentCommand;
 /** {@code troupe rmvol NAME}. */
 @Command(
     name = "rmvol",
-    description =
-        "Remove a volume; one that is not empty only with --force, and then with everything in it.",
+    description = "Delete a volume. A volume that is not empty requires --force.",
     mixinStandardHelpOptions = true)
 final class RemoveVolumeCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
-  @Parameters(paramLabel = "NAME", description = "the volume")
+  @Parameters(paramLabel = "NAME", description = "name of the volume")
   private String name = "";
 
-  @Option(names = "--force", description = "even if it is not empty")
+  @Option(names = "--force", description = "delete the volume with all its files")
   private boolean force;
 
   @Override
@@ -49,7 +48,7 @@ final class RemoveVolumeCommand implements Callable<Integer> {
         throw e;
       }
       throw new CommandFailure(
-          "volume " + name + " is not empty; --force removes it all the same", e);
+          "volume " + name + " is not empty; --force deletes it with all its files", e);
     }
   }
 }

@@ -10,7 +10,7 @@ import picocli.CommandLine.Spec;
 /** {@code troupe replicas}: on how many OSDs the content of files is kept. */
 @Command(
     name = "replicas",
-    description = "Change on how many OSDs the content of files is kept.",
+    description = "Change the number of replicas of file data.",
     mixinStandardHelpOptions = true,
     subcommands = {ReplicasSetCommand.class})
 final class ReplicasCommand implements Runnable {

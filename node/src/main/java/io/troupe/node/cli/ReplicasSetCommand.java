@@ -31,9 +31,9 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "set",
     description =
-        "Have the content of a file kept on N OSDs, while it is in use, or that of all files which"
-            + " are made in a directory from now on. To end the command changes nothing: what was"
-            + " begun goes on, of a striped file the begun part; the next one goes on behind it.",
+        "Set the number of replicas of a file, which can stay in use, or of the files"
+            + " created in a directory from now on. Interrupting the command is safe:"
+            + " copies in progress finish, and running it again resumes the rest.",
     mixinStandardHelpOptions = true)
 final class ReplicasSetCommand implements Callable<Integer> {
   /** Small files take some commits each, one after the other. */
@@ -47,18 +47,18 @@ final class ReplicasSetCommand implements Callable<Integer> {
   @Parameters(
       index = "0",
       paramLabel = "PATH",
-      description = "a file or directory in a mounted volume")
+      description = "file or directory in a mounted volume")
   private Path path = Path.of("");
 
-  @Parameters(index = "1", paramLabel = "N", description = "1 to 7")
+  @Parameters(index = "1", paramLabel = "N", description = "number of replicas, 1 to 7")
   private int copies;
 
   @Option(
       names = {"-r", "--recursive"},
-      description = "also all files and directories that are there, at any depth")
+      description = "also change all existing files and directories below PATH")
   private boolean recursive;
 
-  @Option(names = "--json", description = "for machines")
+  @Option(names = "--json", description = "print JSON")
   private boolean json;
 
   private final Semaphore free = new Semaphore(FILES_AT_ONCE);
@@ -110,7 +110,8 @@ final class ReplicasSetCommand implements Callable<Integer> {
   static void requireProtocol(DirectoryView view, int needed) {
     if (view.protocol() < needed) {
       throw new CommandFailure(
-          "some nodes run an earlier version of Troupe: %s; upgrade them, or troupe give-up those that are gone for good"
+          ("some nodes run an earlier version of Troupe: %s; upgrade them, or run troupe"
+                  + " decommission for those that are permanently lost")
               .formatted(
                   view.services().stream()
                       .filter(s -> !s.record().isGivenUp() && s.record().protocol() < needed)
@@ -171,8 +172,8 @@ final class ReplicasSetCommand implements Callable<Integer> {
     }
     String made =
         directories.get() == 1
-            ? "files that are made in it from now on have " + copies()
-            : "files that are made in these %d directories from now on have %s"
+            ? "new files in this directory will have " + copies()
+            : "new files in these %d directories will have %s"
                 .formatted(directories.get(), copies());
     return recursive ? files() + "; " + made : made;
   }

@@ -21,13 +21,13 @@ import picocli.CommandLine.ParentCommand;
 /** {@code troupe status}. */
 @Command(
     name = "status",
-    description = "Show nodes, roles, volumes and capacity, and what needs attention.",
+    description = "Show the nodes, their roles and capacity, the volumes, and any problems.",
     mixinStandardHelpOptions = true)
 final class StatusCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
-  @Option(names = "--json", description = "for machines")
+  @Option(names = "--json", description = "print JSON")
   private boolean json;
 
   @Override
@@ -85,7 +85,7 @@ final class StatusCommand implements Callable<Integer> {
     System.out.println();
     System.out.println(
         view.volumes().isEmpty()
-            ? "no volumes yet: troupe mkvol makes one"
+            ? "no volumes yet: create one with troupe mkvol"
             : "volumes: "
                 + String.join(", ", view.volumes().stream().map(VolumeRecord::name).toList()));
   }

@@ -20,11 +20,11 @@ import picocli.CommandLine.UnmatchedArgumentException;
  */
 @Command(
     name = "troupe",
-    description = "A POSIX file system and object store made of actors.",
+    description = "A distributed POSIX file system made of actors.",
     mixinStandardHelpOptions = true,
     versionProvider = Version.class,
     subcommandsRepeatable = false,
-    footer = {"", "Newcomers: troupe up --mount DIR"},
+    footer = {"", "To get started: troupe up --mount DIR"},
     subcommands = {
       UpCommand.class,
       NodeCommand.class,
@@ -42,7 +42,8 @@ import picocli.CommandLine.UnmatchedArgumentException;
       ReplicasCommand.class,
       DirectoryCommand.class,
       OsdCommand.class,
-      GiveUpCommand.class,
+      DecommissionCommand.class,
+      DecommissionCommand.GiveUp.class,
       InviteCommand.class,
       LoginCommand.class,
       ClientCommand.class,
@@ -119,9 +120,9 @@ public final class TroupeCommand implements Runnable {
         wrong instanceof UnmatchedArgumentException u ? u.getSuggestions() : List.of();
     line.getErr()
         .printf(
-            "troupe: %s%s; %s --help tells more%n",
+            "troupe: %s%s; see %s --help%n",
             Explanation.line(String.valueOf(wrong.getMessage())).replaceFirst("\\.$", ""),
-            similar.isEmpty() ? "" : "; is " + String.join(" or ", similar) + " meant?",
+            similar.isEmpty() ? "" : "; did you mean " + String.join(" or ", similar) + "?",
             line.getCommandSpec().qualifiedName());
     return CommandLine.ExitCode.USAGE;
   }

@@ -10,10 +10,10 @@ import picocli.CommandLine.Parameters;
 /** {@code troupe umount DIR}. */
 @Command(
     name = "umount",
-    description = "Unmount a mounted volume; the process that serves it goes on or ends by itself.",
+    description = "Unmount a volume. A troupe mount or troupe up that served it then exits.",
     mixinStandardHelpOptions = true)
 final class UnmountCommand implements Callable<Integer> {
-  @Parameters(paramLabel = "DIR", description = "where the volume is mounted")
+  @Parameters(paramLabel = "DIR", description = "mount point")
   private Path directory = Path.of("");
 
   @Override
@@ -31,7 +31,8 @@ final class UnmountCommand implements Callable<Integer> {
     if (!p.waitFor(30, TimeUnit.SECONDS)) {
       p.destroyForcibly();
       throw new CommandFailure(
-          "%s of %s took longer than 30 s: the volume does not answer; end the process that serves it (the mount has said how), or detach it by umount -l %s"
+          ("%s of %s took longer than 30 s: the volume is not responding; stop the process"
+                  + " that serves it, or detach it with umount -l %s")
               .formatted(command[0], directory, directory));
     }
     return p.exitValue() == 0 ? 0 : 1;

@@ -23,33 +23,32 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "up",
     description =
-        "Run all roles in this process, make the volume on first start, mount it. Ctrl-C or SIGTERM"
-            + " unmounts and stops.",
+        "Run a single-node cluster and mount a volume, which is created on the first"
+            + " start. Ctrl-C or SIGTERM unmounts it and stops the node.",
     mixinStandardHelpOptions = true)
 final class UpCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
   @Mixin private final ConsistencyOption consistency = new ConsistencyOption();
 
-  @Option(names = "--mount", paramLabel = "DIR", required = true, description = "where to mount")
+  @Option(names = "--mount", paramLabel = "DIR", required = true, description = "mount point")
   private Path mount = Path.of("");
 
   @Option(
       names = "--data",
       paramLabel = "DIR",
-      description =
-          "what the node stores (default: $XDG_DATA_HOME/troupe or ~/.local/share/troupe)")
+      description = "data directory (default: $XDG_DATA_HOME/troupe or ~/.local/share/troupe)")
   private @Nullable Path data;
 
   @Option(
       names = "--volume",
       paramLabel = "NAME",
-      description = "volume to mount, made if it does not exist (default: ${DEFAULT-VALUE})")
+      description = "volume to mount, created if it does not exist (default: ${DEFAULT-VALUE})")
   private String volume = "home";
 
   @Option(
       names = "--port",
       paramLabel = "PORT",
-      description = "port of the node, 0 for a free one (default: troupe.node.port)")
+      description = "port to listen on, 0 for any free port (default: troupe.node.port)")
   private @Nullable Integer port;
 
   @Override

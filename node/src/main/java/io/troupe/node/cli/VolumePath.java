@@ -18,7 +18,7 @@ record VolumePath(String volume, String path) {
   long directory(Outside troupe, TroupeVolume opened) throws InterruptedException {
     Attributes found = troupe.await(opened.stat(path));
     if (!found.isDirectory()) {
-      throw new CommandFailure(this + " is no directory");
+      throw new CommandFailure(this + " is not a directory");
     }
     return found.inode();
   }

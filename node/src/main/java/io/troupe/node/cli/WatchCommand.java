@@ -24,30 +24,31 @@ import picocli.CommandLine.ParentCommand;
 @Command(
     name = "watch",
     description =
-        "Tell what anybody changes below a directory, through whichever mount, a line each, until Ctrl-C.",
+        "Print the changes that any client makes below a directory, one per line, until"
+            + " Ctrl-C.",
     mixinStandardHelpOptions = true)
 final class WatchCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
 
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
-  @Parameters(paramLabel = "PATH", description = "a directory in a mounted volume")
+  @Parameters(paramLabel = "PATH", description = "directory in a mounted volume")
   private Path path = Path.of("");
 
   @Option(
       names = "--since",
       paramLabel = "CURSOR",
-      description = "go on behind the change that had this cursor (default: from now on)")
+      description = "resume after the change with this cursor (default: start now)")
   private @Nullable String since;
 
-  @Option(names = "--json", description = "for machines")
+  @Option(names = "--json", description = "print one JSON object per change")
   private boolean json;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     MountedPath mounted = MountedPath.of(path);
     if (!Files.isDirectory(mounted.real())) {
-      throw new CommandFailure(path + " is no directory; watch the one that it is in");
+      throw new CommandFailure(path + " is not a directory; watch its parent directory");
     }
     try (Outside troupe =
             Outside.connect(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()));

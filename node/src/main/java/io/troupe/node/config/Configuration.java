@@ -74,7 +74,7 @@ public final class Configuration {
     for (byte b : bytes) {
       if (b == 0) {
         throw new ConfigurationException(
-            "the configuration file " + file + " is no UTF-8 text: save it as UTF-8");
+            "the configuration file " + file + " is not UTF-8 text: save it as UTF-8");
       }
     }
   }

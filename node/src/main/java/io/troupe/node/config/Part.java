@@ -75,7 +75,7 @@ public enum Part {
     int port = c.getInt("troupe.node.port");
     if (port < 0 || port > MAX_PORT) {
       throw new IllegalArgumentException(
-          "troupe.node.port must be up to " + MAX_PORT + ", not " + port);
+          "troupe.node.port must be at most " + MAX_PORT + ", not " + port);
     }
     String metrics = c.getString("troupe.node.metrics");
     if (!metrics.isEmpty() && !metrics.matches(".+:[0-9]{1,5}")) {
@@ -84,7 +84,9 @@ public enum Part {
     String zone = c.getString("troupe.node.zone");
     if (zone.length() > MAX_ZONE || zone.chars().anyMatch(Character::isISOControl)) {
       throw new IllegalArgumentException(
-          "troupe.node.zone must have up to " + MAX_ZONE + " characters, none of them a control");
+          "troupe.node.zone must have at most "
+              + MAX_ZONE
+              + " characters and no control characters");
     }
     return port;
   }

@@ -68,7 +68,7 @@ final class Schema {
     for (String known : defaults.root().keySet()) {
       if (!defaults.root().containsKey(key) && distance(key, known) <= MAX_SLIPS) {
         throw new ConfigurationException(
-            "unknown key " + key + where(value, source) + "; is " + known + " meant?");
+            "unknown key " + key + where(value, source) + "; did you mean " + known + "?");
       }
     }
   }
@@ -95,8 +95,8 @@ final class Schema {
     boolean isInner = !defaults.hasPathOrNull(key) && inner.hasPathOrNull(key);
     if (isInner) {
       LOG.warn(
-          "key={}{} event=inner-setting hint=\"it counts, and a later version may ignore it: better"
-              + " leave it out\"",
+          "key={}{} event=inner-setting hint=\"this internal setting is applied, but a"
+              + " later release may ignore it; remove it if possible\"",
           key,
           where(value, source));
     } else if (!defaults.hasPathOrNull(key)) {
@@ -141,7 +141,7 @@ final class Schema {
   }
 
   private enum Kind {
-    DURATION("a time such as 500ms or 5s"),
+    DURATION("a duration such as 500ms or 5s"),
     SIZE("a size such as 64KiB or 1GiB"),
     NUMBER("a number, 0 or more"),
     BOOLEAN("true or false"),

@@ -104,17 +104,17 @@ public final class Clerk {
     if (asked.equals(JOIN + "/3")) {
       return join(words.get(1), words.get(2), OfficeWords.publicKey(words.get(3)));
     }
-    Bearer bearer = caller.orElseThrow(() -> new IllegalArgumentException("that takes a key"));
+    Bearer bearer =
+        caller.orElseThrow(() -> new IllegalArgumentException("this request requires a key"));
     if (asked.equals(OfficeWords.RENEW + "/1")) {
       if (Logins.isOf(bearer)) {
-        throw new IllegalArgumentException(
-            "the key of a login is not renewed: troupe login makes another");
+        throw new IllegalArgumentException("a login key cannot be renewed: run troupe login again");
       }
       return List.of(chain(bearer, OfficeWords.publicKey(words.get(1))));
     }
     if (!bearer.hasAuthority()) {
       throw new IllegalArgumentException(
-          "that takes the key of a node with role dir, and this is the one of " + bearer);
+          "this request requires the key of a node with role dir, not the key of " + bearer);
     }
     return switch (asked) {
       case INVITE + "/2" ->
@@ -136,7 +136,7 @@ public final class Clerk {
       case LIST + "/0" -> List.copyOf(ledger.lines());
       default ->
           throw new IllegalArgumentException(
-              "this node does not know that request: is it of an earlier version?");
+              "this node does not support the request; it may run an earlier version");
     };
   }
 
@@ -146,12 +146,13 @@ public final class Clerk {
 
   private String invite(Place at, Set<Role> roles, Duration valid) {
     if (roles.isEmpty() || !valid.isPositive() || valid.compareTo(LONGEST_INVITATION) > 0) {
-      throw new IllegalArgumentException("an invitation is for some role, and for a day at most");
+      throw new IllegalArgumentException(
+          "a token needs at least one role and can be valid for at most one day");
     }
     invitations.values().removeIf(this::isOver);
     if (invitations.size() >= MOST_INVITATIONS) {
       throw new IllegalArgumentException(
-          MOST_INVITATIONS + " invitations are open: use some, or wait");
+          MOST_INVITATIONS + " tokens are unused: use some of them, or wait until they expire");
     }
     Token token = Token.of(at.seed(), at.port(), authority, roles, clock.instant().plus(valid));
     invitations.put(token.secret(), token);
@@ -162,7 +163,7 @@ public final class Clerk {
   private String inviteUsers(Place at) {
     if (at.loginPort() == 0) {
       throw new IllegalArgumentException(
-          "the node at %s takes no logins: troupe.login.authentication turns them on, see docs/login.md"
+          "logins are disabled on the node at %s: enable them with troupe.login.authentication"
               .formatted(at.seed()));
     }
     return new LoginWord(at.seed(), at.loginPort(), Token.hash(authority.key().certificate()))
@@ -178,7 +179,7 @@ public final class Clerk {
     Token token = invitations.get(secret);
     if (token == null || isOver(token)) {
       throw new IllegalArgumentException(
-          "the token was used before, or has expired; troupe invite makes another");
+          "the token was already used or has expired; create another with troupe invite");
     }
     Bearer bearer = Bearer.fresh(name, token.roles());
     List<String> answer = new ArrayList<>();
@@ -194,11 +195,13 @@ public final class Clerk {
     if (bearer.grant().isPresent() && members.protocol() < Protocol.GRANTS) {
       // Such a node would take the key for one of somebody's own, and trust it in all.
       throw new IllegalArgumentException(
-          "the cluster has not begun yet, or some of its nodes run an earlier version of Troupe; until then it makes keys with --trusted alone");
+          "the cluster has not started yet, or some of its nodes run an earlier version of"
+              + " Troupe; until then, keys can only be created with --trusted");
     }
     if (!ledger.called(name).isEmpty()) {
       throw new IllegalArgumentException(
-          "%1$s has a key: take another name, or troupe key withdraw %1$s first".formatted(name));
+          "%1$s already has a key: choose another name, or run troupe key revoke %1$s first"
+              .formatted(name));
     }
     return issue(bearer, key);
   }
@@ -207,7 +210,7 @@ public final class Clerk {
   private String issue(Bearer bearer, PublicKey key) throws IOException {
     if (bearer.name().startsWith(Logins.PREFIX)) {
       throw new IllegalArgumentException(
-          "names that begin with '%s' are for those who log in: take another"
+          "names that begin with '%s' are reserved for logins: choose another name"
               .formatted(Logins.PREFIX));
     }
     ledger.issued(bearer);
@@ -218,20 +221,20 @@ public final class Clerk {
   private List<String> withdraw(Bearer caller, String name) throws InterruptedException {
     List<Bearer> bearers = ledger.called(name);
     if (bearers.isEmpty()) {
-      throw new IllegalArgumentException(
-          "nobody of that name has a key; troupe key list says who has");
+      throw new IllegalArgumentException("no key has that name; troupe key list shows all keys");
     }
     if (name.equals(caller.name())) {
       throw new IllegalArgumentException(
-          "that is the key of this node: withdraw it at another one with role dir");
+          "a node cannot revoke its own key: revoke it on another node with role dir");
     }
     try {
       ledger.withdraw(bearers);
     } catch (IOException e) {
       throw new IllegalArgumentException(
-          "the key is withdrawn, and %s, but this node cannot store that yet: %s"
+          "the key is revoked and %s, but this node could not store the revocation yet: %s"
               .formatted(
-                  members.tellAll() ? "all nodes know" : "not all nodes know", e.getMessage()),
+                  members.tellAll() ? "all nodes were notified" : "not all nodes were notified",
+                  e.getMessage()),
           e);
     }
     LOG.info("event=key-withdrawn of=\"{}\"", bearers.getFirst());

@@ -55,9 +55,9 @@ public final class LoginDesk {
    */
   public static final Duration WRONG_PASSWORD_TAKES = Duration.ofSeconds(1);
 
-  private static final String WRONG = "the name or the password is wrong";
+  private static final String WRONG = "wrong user name or password";
   private static final String CANNOT =
-      "the cluster cannot check logins now; the log of its node says why";
+      "the cluster cannot verify logins at the moment; see the node's log";
   private static final int WORDS_BEFORE_PROOF = 4;
   private static final int LONGEST_NAME = 256;
   private static final int LONGEST_LOGGED = 600;
@@ -97,19 +97,18 @@ public final class LoginDesk {
     long begun = System.nanoTime();
     Optional<Request> request = request(shown, words);
     if (request.isEmpty()) {
-      often.accept("the port for logins was asked for something else");
+      often.accept("the login port received a request that is not a login");
       return List.of(
-          OfficeWords.NO, "this port takes logins alone, and that is none that this node knows");
+          OfficeWords.NO,
+          "this port only accepts logins, and the request is not a supported login");
     }
     List<String> tried = tried(from, request.get().proof());
     Duration wait = brake.take(tried, clock.instant());
     if (!wait.isZero()) {
-      often.accept("too many logins have failed, of a user or from " + from.getHostAddress());
+      often.accept("too many failed logins for one user or from " + from.getHostAddress());
       return List.of(
           OfficeWords.NO,
-          "too many logins have failed: try again in "
-              + Math.ceilDiv(wait.toMillis(), 1000)
-              + " s");
+          "too many failed logins: try again in " + Math.ceilDiv(wait.toMillis(), 1000) + " s");
     }
     try {
       List<String> answer = logIn(from, request.get());
@@ -195,7 +194,7 @@ public final class LoginDesk {
     Proof proof = request.proof();
     if (proof instanceof Proof.Password said
         && (!isName(said.user()) || said.password().isEmpty())) {
-      throw new Refusal(WRONG, "the password is empty, or the name is none");
+      throw new Refusal(WRONG, "the password is empty or the user name is invalid");
     }
     Instant now = clock.instant();
     List<Refusal> refusals = new ArrayList<>();
@@ -207,7 +206,7 @@ public final class LoginDesk {
           }
           case Verdict.Proven _ ->
               refusals.add(
-                  new Refusal("the " + request.kind() + " has no name that a user can have"));
+                  new Refusal("the " + request.kind() + " does not contain a valid user name"));
           case Verdict.Refused no ->
               refusals.add(
                   new Refusal(proof instanceof Proof.Password ? WRONG : no.why(), no.why()));
@@ -218,7 +217,7 @@ public final class LoginDesk {
       }
     }
     throw refusals.isEmpty()
-        ? new Refusal("this cluster takes no " + request.kind() + " for a login")
+        ? new Refusal("this cluster does not accept a " + request.kind() + " for logins")
         : refusals.getFirst();
   }
 
@@ -238,7 +237,7 @@ public final class LoginDesk {
     } catch (RuntimeException | LinkageError e) {
       // Without its message, which may quote the proof.
       String where = Arrays.stream(e.getStackTrace()).findFirst().map(at -> " at " + at).orElse("");
-      throw new Refusal(CANNOT, "a plug-in has failed with " + e.getClass().getName() + where);
+      throw new Refusal(CANNOT, "a login plug-in failed with " + e.getClass().getName() + where);
     }
   }
 }

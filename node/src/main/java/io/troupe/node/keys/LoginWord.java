@@ -52,7 +52,7 @@ public record LoginWord(String node, int port, String authority) {
       return new LoginWord(ClusterNode.hostPort(in.readUTF()), port, authority);
     } catch (IOException | IllegalArgumentException e) {
       throw new IllegalArgumentException(
-          "that is no whole word for logins: it takes all of what troupe invite --users has printed");
+          "invalid or incomplete login string: pass the whole output of troupe invite --users");
     }
   }
 }

@@ -65,14 +65,16 @@ final class Logins {
   static Optional<String> whyBarred(UserIds account, long lowestUid) {
     long uid = Integer.toUnsignedLong(account.uid());
     if (uid < lowestUid) {
-      return Optional.of("has the uid %d, and logins begin at %d".formatted(uid, lowestUid));
+      return Optional.of(
+          "has uid %d, but logins require at least uid %d".formatted(uid, lowestUid));
     }
     if (account.uid() == IdMap.NOBODY || account.uid() == -1) {
       return Optional.of("has the uid of nobody");
     }
     return isGiven(account.gid())
         ? Optional.empty()
-        : Optional.of("has the primary group " + account.gid() + ", which no login gets");
+        : Optional.of(
+            "has the primary group " + account.gid() + ", which is not allowed for logins");
   }
 
   private static boolean isGiven(int gid) {

@@ -91,7 +91,7 @@ public final class Office implements AutoCloseable {
       server = listen(node, port);
     } catch (BindException e) {
       throw new IOException(
-          "cannot take logins on port %d: %s; troupe.login.port names another"
+          "cannot listen for logins on port %d: %s; choose another with troupe.login.port"
               .formatted(port, e.getMessage()),
           e);
     }
@@ -193,7 +193,8 @@ public final class Office implements AutoCloseable {
     } catch (IOException e) {
       LOG.warn("event=ledger-not-stored cause=\"{}\"", e.toString());
       return List.of(
-          OfficeWords.NO, "the node at " + place.seed() + " cannot note that: " + e.getMessage());
+          OfficeWords.NO,
+          "the node at " + place.seed() + " cannot store the change: " + e.getMessage());
     }
   }
 

@@ -30,7 +30,7 @@ final class OneWord {
   static DataInputStream decode(String prefix, String text) throws IOException {
     String joined = text.replaceAll("\\s", "");
     if (!joined.startsWith(prefix)) {
-      throw new IOException("another beginning");
+      throw new IOException("wrong prefix");
     }
     return new DataInputStream(
         new ByteArrayInputStream(Base64.getUrlDecoder().decode(joined.substring(prefix.length()))));

@@ -50,7 +50,8 @@ public final class Registrar {
     if (members.protocol() < Protocol.GRANTS) {
       // Such a node would take the key for one of somebody's own, and trust it in all.
       throw new Refusal(
-          "the cluster has not begun yet, or some of its nodes run an earlier version of Troupe");
+          "the cluster has not started yet, or some of its nodes run an earlier version of"
+              + " Troupe");
     }
     Optional<String> barred = Logins.whyBarred(account, settings.lowestUid());
     if (barred.isPresent()) {
@@ -74,7 +75,9 @@ public final class Registrar {
         volumes
             .apply(name)
             .orElseThrow(
-                () -> new Refusal("logins are for the volume " + name + ", which does not exist"));
+                () ->
+                    new Refusal(
+                        "logins are restricted to the volume " + name + ", which does not exist"));
     return Optional.of(Grant.Place.called(name, id, FileId.ROOT_INODE));
   }
 
@@ -83,7 +86,7 @@ public final class Registrar {
     List<Bearer> known = ledger.called(name);
     if (!known.stream().allMatch(Logins::isOf)) {
       throw new Refusal(
-          "a machine has a key called %1$s: troupe key withdraw %1$s frees the name"
+          "a client machine has a key named %1$s: free the name with troupe key revoke %1$s"
               .formatted(name));
     }
     String id = Logins.id(name, ledger.withdrawnIds());
@@ -92,7 +95,8 @@ public final class Registrar {
         ledger.issued(new Bearer(name, Set.of(), id, Optional.of(grant)));
       } catch (IOException e) {
         throw new Refusal(
-            "the node cannot note the key; its log says why", "the ledger cannot be stored: " + e);
+            "the node cannot record the key; see its log",
+            "cannot store the list of issued keys: " + e);
       }
     }
     return id;

@@ -102,7 +102,7 @@ public record Token(
           until);
     } catch (IOException | IllegalArgumentException | DateTimeException e) {
       throw new IllegalArgumentException(
-          "that is no whole token: it takes all of the word that troupe invite has printed");
+          "invalid or incomplete token: pass the whole output of troupe invite");
     }
   }
 

@@ -35,7 +35,7 @@ public record Issuers(X509TrustManager rules, List<CRL> revoked) {
   /** Throws with a line that names the file. */
   public static Issuers read(Path file) throws IOException {
     if (!Files.isRegularFile(file) || !Files.isReadable(file)) {
-      throw new IOException("cannot read the authorities " + file);
+      throw new IOException("cannot read the CA certificates in " + file);
     }
     String text = Files.readString(file, StandardCharsets.ISO_8859_1);
     try {
@@ -49,7 +49,7 @@ public record Issuers(X509TrustManager rules, List<CRL> revoked) {
       factory.init(store);
       return new Issuers((X509TrustManager) factory.getTrustManagers()[0], List.copyOf(revoked));
     } catch (GeneralSecurityException e) {
-      throw new IOException("cannot use the authorities " + file + ": " + e.getMessage(), e);
+      throw new IOException("cannot use the CA certificates in " + file + ": " + e.getMessage(), e);
     }
   }
 
@@ -63,7 +63,8 @@ public record Issuers(X509TrustManager rules, List<CRL> revoked) {
                   new ByteArrayInputStream(m.group().getBytes(StandardCharsets.ISO_8859_1))));
     }
     if (REST_OF_LIST.matcher(LIST.matcher(text).replaceAll("")).find()) {
-      throw new GeneralSecurityException("a list of revoked certificates is cut short, or not PEM");
+      throw new GeneralSecurityException(
+          "a certificate revocation list is truncated or not in PEM format");
     }
     return lists;
   }

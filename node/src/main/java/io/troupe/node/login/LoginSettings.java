@@ -29,11 +29,11 @@ public record LoginSettings(
 
   public LoginSettings {
     authentication = List.copyOf(authentication);
-    require(port >= 0 && port <= HIGHEST_PORT, "port must be up to " + HIGHEST_PORT);
+    require(port >= 0 && port <= HIGHEST_PORT, "port must be at most " + HIGHEST_PORT);
     require(
         lifetime.compareTo(SHORTEST) >= 0 && lifetime.compareTo(LONGEST) <= 0,
         "lifetime must be 10s to 30d");
-    require(lowestUid >= 1, "lowest-uid must be 1 or more: nobody logs in as root");
+    require(lowestUid >= 1, "lowest-uid must be 1 or more: root cannot log in");
   }
 
   private static void require(boolean holds, String what) {
@@ -66,7 +66,7 @@ public record LoginSettings(
   /** The same of one that has to be set. */
   public static String required(Config config, String key) {
     return text(config, key)
-        .orElseThrow(() -> new IllegalArgumentException(SECTION + "." + key + " has to be set"));
+        .orElseThrow(() -> new IllegalArgumentException(SECTION + "." + key + " must be set"));
   }
 
   public boolean isOn() {

@@ -51,14 +51,14 @@ public record Plugins(List<Authentication.Check> checks, UserMapping.Accounts ac
                   settings.mapping())
               .open(config));
     } catch (ServiceConfigurationError | LinkageError e) {
-      throw new IOException("cannot load a plug-in for logins: " + e, e);
+      throw new IOException("cannot load a login plug-in: " + e, e);
     }
   }
 
   private static ClassLoader withJarsOf(Path directory) throws IOException {
     if (!Files.isDirectory(directory)) {
       throw new IllegalArgumentException(
-          LoginSettings.SECTION + ".plugins: " + directory + " is no directory");
+          LoginSettings.SECTION + ".plugins: " + directory + " is not a directory");
     }
     List<URL> jars = new ArrayList<>();
     try (DirectoryStream<Path> found = Files.newDirectoryStream(directory, "*.jar")) {
@@ -76,7 +76,7 @@ public record Plugins(List<Authentication.Check> checks, UserMapping.Accounts ac
     List<T> called = all.stream().filter(plugin -> name.equals(nameOf.apply(plugin))).toList();
     if (called.size() != 1) {
       throw new IllegalArgumentException(
-          "%s.%s: %s plug-in is called '%s'; there are %s"
+          "%s.%s: %s plug-in is named '%s'; available: %s"
               .formatted(
                   LoginSettings.SECTION,
                   key,

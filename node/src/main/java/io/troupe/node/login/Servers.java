@@ -31,7 +31,7 @@ public final class Servers {
         return uri;
       }
     } catch (URISyntaxException e) {
-      throw new IllegalArgumentException(what + " is no URL: " + e.getReason());
+      throw new IllegalArgumentException(what + " is not a URL: " + e.getReason());
     }
     throw new IllegalArgumentException(
         "%1$s must be %2$ss://HOST, or %2$s:// with localhost or a loopback address"

@@ -40,7 +40,7 @@ public final class Metrics implements AutoCloseable {
     content(sources.content());
     counter(
         "troupe_osd_reads_for_others_total",
-        "Reads of clients that the OSD has sent here which serves the content.",
+        "Client reads that this OSD served on behalf of a replica set's master.",
         sources.readsForOthers());
     JvmMetrics.builder().register(registry);
     this.warnings = WarningCounter.follow(registry);
@@ -99,7 +99,7 @@ public final class Metrics implements AutoCloseable {
         .register(registry);
     gauge(
         "troupe_node_incomplete_partitions",
-        "Partitions that this node keeps with others, and of which it still misses something.",
+        "Replicated partitions on which this node has not caught up.",
         sources.incompletePartitions());
   }
 
@@ -123,15 +123,18 @@ public final class Metrics implements AutoCloseable {
         "troupe_disk_size_bytes", "Size of a node's disk.", view, s -> s.record().capacityBytes());
     nodes(
         "troupe_disk_free_bytes",
-        "What a node can still take in; 0 where it stores nothing new.",
+        "Space available for new data on a node; 0 if the node accepts none.",
         view,
         s -> s.record().freeBytes());
     nodes(
         "troupe_clock_ahead_seconds",
-        "How far a node's clock is ahead of the directory's; 0 for less than two seconds.",
+        "How far a node's clock is ahead of the DIR's; 0 below two seconds.",
         view,
         ServiceStatus::clockAheadSeconds);
-    gauge("troupe_cluster_volumes", "Volumes in the directory.", () -> view.get().volumes().size());
+    gauge(
+        "troupe_cluster_volumes",
+        "Volumes registered in the DIR.",
+        () -> view.get().volumes().size());
   }
 
   private void nodes(
@@ -155,40 +158,44 @@ public final class Metrics implements AutoCloseable {
 
   private void store(Supplier<StoreStats> stats) {
     counter("troupe_store_commits_total", "Committed batches.", () -> stats.get().commits());
-    counter("troupe_store_syncs_total", "Syncs of the log.", () -> stats.get().syncs());
-    counter("troupe_store_log_bytes_total", "Written to the log.", () -> stats.get().walBytes());
+    counter("troupe_store_syncs_total", "Syncs of the write-ahead log.", () -> stats.get().syncs());
+    counter(
+        "troupe_store_log_bytes_total",
+        "Bytes written to the write-ahead log.",
+        () -> stats.get().walBytes());
     counter(
         "troupe_store_flushed_bytes_total",
-        "Written to tables from memory.",
+        "Bytes flushed from memtables to tables.",
         () -> stats.get().flushedBytes());
     counter(
         "troupe_store_compaction_bytes_total",
-        "Written to tables by compactions.",
+        "Bytes written to tables by compactions.",
         () -> stats.get().compactionWrittenBytes());
     counter(
         "troupe_store_stall_seconds_total",
-        "For how long commits were held back until background work caught up.",
+        "Time for which commits were stalled by flushes and compactions.",
         () -> stats.get().stallNanos() / 1e9);
     gauge("troupe_store_table_bytes", "Size of the tables.", () -> stats.get().tableBytes());
     gauge(
         "troupe_store_pending_compaction_bytes",
-        "To be merged until no level is too large.",
+        "Bytes to compact until every level is within its target size.",
         () -> stats.get().pendingCompactionBytes());
-    gauge("troupe_store_queued_bytes", "Wait for the log.", () -> stats.get().queuedBytes());
+    gauge(
+        "troupe_store_queued_bytes",
+        "Bytes waiting to be written to the write-ahead log.",
+        () -> stats.get().queuedBytes());
   }
 
   private void content(Supplier<Scrubber.Found> found) {
     counter(
-        "troupe_scrub_read_bytes_total",
-        "Content that was read to check it.",
-        () -> found.get().readBytes());
+        "troupe_scrub_read_bytes_total", "Bytes read by scrubbing.", () -> found.get().readBytes());
     counter(
         "troupe_scrub_mended_total",
-        "Places of which a copy was damaged, and was put right.",
+        "Damaged ranges that were repaired from another replica.",
         () -> found.get().mended());
     gauge(
         "troupe_scrub_damaged_objects",
-        "Objects of which no copy can be read any more.",
+        "Objects without a readable replica.",
         () -> found.get().damagedObjects());
   }
 

@@ -22,7 +22,7 @@ final class WarningCounter extends AppenderBase<ILoggingEvent> implements AutoCl
     this.warnings =
         Counter.builder()
             .name("troupe_warnings_total")
-            .help("Warnings and errors of the log, by their event.")
+            .help("Logged warnings and errors, by event.")
             .labelNames("event", "level")
             .register(registry);
     this.root = root;

@@ -54,7 +54,7 @@ public final class DataDirectory implements AutoCloseable {
   private static final String NAME = "node.id";
   private static final String SET_ASIDE = "lost-";
   private static final String WITHOUT_CONTENT =
-      "without it, and files whose only copy was there fail with EIO";
+      "without its file data, and files whose only replica was there fail with EIO";
 
   private final Path root;
   private final NodeId node;
@@ -96,8 +96,8 @@ public final class DataDirectory implements AutoCloseable {
   /** Of a directory above it, Java says with these two only which one that is. */
   private static String why(IOException e) {
     return switch (e) {
-      case AccessDeniedException a -> "no permission for " + a.getFile();
-      case NoSuchFileException n -> n.getFile() + " cannot be made";
+      case AccessDeniedException a -> "permission denied: " + a.getFile();
+      case NoSuchFileException n -> n.getFile() + " cannot be created";
       default -> String.valueOf(e.getMessage());
     };
   }
@@ -177,9 +177,9 @@ public final class DataDirectory implements AutoCloseable {
           refused.why()
               + lost.map(
                       id ->
-                          " If it is lost for good, start once with -D%s=%s: the node goes on %s"
+                          " If it is permanently lost, start once with -D%s=%s: the node then continues %s"
                               .formatted(GIVE_UP, id, then))
-                  .orElse(" To begin anew, use another data directory than " + root));
+                  .orElse(" To start a new node, use a data directory other than " + root));
     }
   }
 
@@ -191,7 +191,7 @@ public final class DataDirectory implements AutoCloseable {
       try {
         name = Optional.of(NodeId.of(text));
       } catch (IllegalArgumentException e) {
-        throw new IOException(file + " holds no uuid but '" + text + "'", e);
+        throw new IOException(file + " does not contain a UUID: '" + text + "'", e);
       }
     }
     return new DataParts(

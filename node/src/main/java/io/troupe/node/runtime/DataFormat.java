@@ -31,11 +31,12 @@ final class DataFormat {
     }
     String text = new String(Files.readAllBytes(file), StandardCharsets.ISO_8859_1).strip();
     if (!text.matches("[0-9]{1," + DIGITS + "}")) {
-      throw new IOException(file + " is damaged: it has to hold a number, such as " + NEWEST);
+      throw new IOException(file + " is damaged: it must contain a number, such as " + NEWEST);
     }
     if (Integer.parseInt(text) > NEWEST) {
       throw new IOException(
-          "data directory %s is of format %s, and this version of Troupe knows up to %d: start it with the version that wrote it, or a newer one"
+          ("data directory %s has format %s, but this version of Troupe supports formats up"
+                  + " to %d: use the version that wrote it, or a newer one")
               .formatted(root, text, NEWEST));
     }
   }

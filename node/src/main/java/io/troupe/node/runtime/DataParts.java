@@ -48,7 +48,7 @@ record DataParts(Optional<NodeId> name, Part lsm, Part objects, boolean wasMembe
     Optional<NodeId> told = lsm.owner().map(Owner::node);
     if (name.isPresent() && told.isPresent() && !told.equals(name)) {
       return new Verdict.Refuse(
-          "%s is of node %s, but node.id beside it says %s: put the right one back."
+          "%s belongs to node %s, but node.id says %s: restore the matching one."
               .formatted(lsm.path(), told.get(), name.get()),
           name.map(NodeId::uuid));
     }
@@ -58,7 +58,7 @@ record DataParts(Optional<NodeId> name, Part lsm, Part objects, boolean wasMembe
       return lsm.filled() || neverRan
           ? new Verdict.Open(name.get())
           : new Verdict.Refuse(
-              "%s, where node %s has its store: is a disk not mounted?"
+              "%s, but should contain the store of node %s: is a disk not mounted?"
                   .formatted(lsm.state(), name.get()),
               name.map(NodeId::uuid));
     }
@@ -67,14 +67,14 @@ record DataParts(Optional<NodeId> name, Part lsm, Part objects, boolean wasMembe
     }
     if (lsm.filled()) {
       return new Verdict.Refuse(
-          "%s has a store, but node.id beside it is missing: write the node's uuid there, which"
+          "%s contains a store, but node.id is missing: write the node's UUID to that file, as"
                   .formatted(lsm.path())
-              + " troupe status shows.",
+              + " shown by troupe status.",
           Optional.empty());
     }
     return objects.filled() || objects.owner().isPresent()
         ? new Verdict.Refuse(
-            "%s has the content of files, but %s, which knows whose it is: is a disk not mounted?"
+            "%s contains file data, but its index %s: is a disk not mounted?"
                 .formatted(objects.path(), lsm.state()),
             Optional.empty())
         : new Verdict.Begin();
@@ -87,7 +87,7 @@ record DataParts(Optional<NodeId> name, Part lsm, Part objects, boolean wasMembe
     return lsm.owner().isPresent() || objects.owner().isPresent() || objects.filled()
         ? new Verdict.Open(node)
         : new Verdict.Refuse(
-            "%s, where node %s has the content of files: is a disk not mounted?"
+            "%s, but should contain the file data of node %s: is a disk not mounted?"
                 .formatted(objects.state(), node),
             Optional.of(UUID.nameUUIDFromBytes((node + "/objects").getBytes(US_ASCII))));
   }
@@ -100,21 +100,22 @@ record DataParts(Optional<NodeId> name, Part lsm, Part objects, boolean wasMembe
     boolean expected = known.isPresent() || (lsm.owner().isPresent() && objects.filled());
     if (found.isPresent() && !found.get().node().equals(node)) {
       return new Verdict.Refuse(
-          "%s is of node %s, but this is node %s: put the right one back."
+          "%s belongs to node %s, but this is node %s: restore the matching directory."
               .formatted(objects.path(), found.get().node(), node),
           known);
     }
     if (expected && found.isEmpty()) {
       return new Verdict.Refuse(
           objects.filled()
-              ? "%s is not of node %s: put the right one back.".formatted(objects.path(), node)
-              : "%s, where node %s has the content of files: is a disk not mounted?"
+              ? "%s does not belong to node %s: restore the matching directory."
+                  .formatted(objects.path(), node)
+              : "%s, but should contain the file data of node %s: is a disk not mounted?"
                   .formatted(objects.state(), node),
           known);
     }
     if (known.isPresent() && !found.get().objects().equals(known)) {
       return new Verdict.Refuse(
-          "%s is not the one that %s was written with: put the right one back."
+          "%s does not match the index in %s: restore the matching directory."
               .formatted(objects.path(), lsm.path()),
           known);
     }

@@ -48,7 +48,7 @@ final class Enrolment {
   private static final String LIFETIME = "troupe.tls.lifetime";
   private static final Duration SHORTEST_LIFETIME = Duration.ofSeconds(10);
   private static final Duration LONGEST_LIFETIME = Duration.ofDays(3650);
-  private static final String INVITE = "start it with --join and a token of troupe invite";
+  private static final String INVITE = "start it with --join and a token from troupe invite";
 
   private final NodeOptions options;
   private final Path root;
@@ -92,7 +92,7 @@ final class Enrolment {
     Optional<Mode> told = Mode.of(options.config());
     if (options.token().isPresent() && (told.equals(Optional.of(Mode.NONE)) || isGiven())) {
       throw new IllegalArgumentException(
-          "--join fetches a key: it goes neither with %s = none nor with %s"
+          "--join fetches a key, so it cannot be combined with %s = none or with %s"
               .formatted(Mode.KEY, KeyFile.KEY));
     }
     boolean isNew = first.begin();
@@ -172,7 +172,8 @@ final class Enrolment {
         key.orElseThrow(
             () ->
                 new IOException(
-                    "this node has no key: %s, or with the --key that it had. Only a new one with role dir and without --seed makes a cluster's first"
+                    ("this node has no key: %s, or with its previous --key. Only a new node with role"
+                            + " dir and without --seed creates the first key of a cluster")
                         .formatted(INVITE))));
   }
 
@@ -195,7 +196,8 @@ final class Enrolment {
   private static void requireOwn(KeyFile key) throws IOException {
     if (Files.exists(key.path()) && !key.isOf(Files.getOwner(Path.of("/proc/self")))) {
       throw new IOException(
-          "%s belongs to another user; run the node as that one, or chown the file if you trust it"
+          ("%s belongs to another user; run the node as that user, or chown the file if you"
+                  + " trust it")
               .formatted(key.path()));
     }
   }
@@ -226,7 +228,8 @@ final class Enrolment {
     if (invalid.isPresent()) {
       throw new IOException(
           "the key %s %s%s"
-              .formatted(own.path(), invalid.get(), isGiven() ? "" : "; for another " + INVITE));
+              .formatted(
+                  own.path(), invalid.get(), isGiven() ? "" : "; to get a new key, " + INVITE));
     }
     Optional<Bearer> unfit = key.bearer().filter(h -> !h.roles().containsAll(options.roles()));
     if (unfit.isPresent()) {
@@ -245,7 +248,8 @@ final class Enrolment {
     Optional<Key> any = found.isPresent() ? found : authority().map(Authority::key);
     if (any.filter(k -> k.authorities().stream().noneMatch(token::isBy)).isPresent()) {
       throw new IOException(
-          "the token is of another cluster than the keys in %s; for that cluster use another data directory"
+          ("the token belongs to a different cluster than the keys in %s; use another data"
+                  + " directory for that cluster")
               .formatted(root));
     }
   }
@@ -264,7 +268,7 @@ final class Enrolment {
         throw new IOException("cannot join: " + e.getMessage(), e);
       }
       LOG.warn(
-          "event=token-not-used hint=\"goes on with the key that it has\" cause=\"{}\"",
+          "event=token-not-used hint=\"the node continues with its existing key\" cause=\"{}\"",
           e.getMessage());
       return had;
     }
@@ -292,7 +296,8 @@ final class Enrolment {
       try {
         authority.write(Pem.key(said.get(1)));
       } catch (GeneralSecurityException e) {
-        throw new IOException("the authority that came cannot be read: " + e.getMessage(), e);
+        throw new IOException(
+            "cannot read the received certificate authority: " + e.getMessage(), e);
       }
     }
     ledger(bearer -> {}).add(said.subList(2, said.size()));

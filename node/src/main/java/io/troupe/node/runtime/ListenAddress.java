@@ -28,7 +28,7 @@ final class ListenAddress {
     int port = config.getInt("troupe.node.port");
     InetSocketAddress address = new InetSocketAddress(host, port);
     if (address.isUnresolved()) {
-      throw new IOException("the host name " + host + " has no address (--host)");
+      throw new IOException("the host name " + host + " cannot be resolved (--host)");
     }
     if (address.getAddress().isLoopbackAddress()) {
       requireNobodyElsewhere(host, address.getAddress(), seeds);
@@ -81,7 +81,8 @@ final class ListenAddress {
       if (other != null && !isOfThisMachine(other)) {
         String at = own.getHostAddress();
         throw new IOException(
-            "%s cannot reach this node at %s: is the network up, and /etc/hosts right? --host takes the address that others reach it by"
+            ("%s cannot reach this node at %s: check the network and /etc/hosts, or set a"
+                    + " reachable address with --host")
                 .formatted(seed, host.equals(at) ? host : host + ", which is " + at + " here"));
       }
     }
@@ -103,11 +104,11 @@ final class ListenAddress {
     try (ServerSocket any = new ServerSocket()) {
       any.bind(new InetSocketAddress(address, 0));
       return port < 1024
-          ? "port %d needs root; --port takes another".formatted(port)
-          : "port %d of %s is in use: does a node run there already? --port takes another"
+          ? "port %d needs root; choose another with --port".formatted(port)
+          : "port %d of %s is in use, possibly by another node; choose another with --port"
               .formatted(port, host);
     } catch (IOException e) {
-      return host + " is no address of this machine; --host takes the one that others reach it by";
+      return host + " is not an address of this machine; set a reachable address with --host";
     }
   }
 }

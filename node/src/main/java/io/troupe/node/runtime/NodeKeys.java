@@ -86,7 +86,8 @@ final class NodeKeys implements AutoCloseable {
     }
     if (plugins.isPresent() && (ledger.isEmpty() || enrolment.authority().isEmpty())) {
       throw new IllegalArgumentException(
-          "troupe.login.authentication is set, and this node issues no keys: logins take troupe.security = tls and the cluster's own authority");
+          "troupe.login.authentication is set, but this node issues no keys: logins require"
+              + " troupe.security = tls and the cluster's own certificate authority");
     }
     return new NodeKeys(data.root(), options.config(), enrolment, security, ledger, plugins);
   }
@@ -186,7 +187,8 @@ final class NodeKeys implements AutoCloseable {
     boolean isLocal = host != null && host.isLoopbackAddress();
     if (security.mode().takesPlain() && (Mode.of(config).isPresent() || !isLocal)) {
       LOG.warn(
-          "security={} event=open-to-all hint=\"whoever reaches {} can read and change everything; {} = tls closes the cluster, see docs/keys.md\"",
+          "security={} event=open-to-all hint=\"anyone who can reach {} can read and change"
+              + " all data; set {} = tls to secure the cluster\"",
           security.mode().label(),
           address,
           Mode.KEY);
@@ -221,7 +223,7 @@ final class NodeKeys implements AutoCloseable {
         .flatMap(
             seed ->
                 Probe.whyRefused(
-                    seed, security, "start this node with --join and a token of troupe invite")
+                    seed, security, "start this node with --join and a token from troupe invite")
                     .stream())
         .findFirst();
   }

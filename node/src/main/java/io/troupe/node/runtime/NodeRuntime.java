@@ -406,7 +406,7 @@ public final class NodeRuntime implements AutoCloseable {
           osd.isPresent() ? load.mibPerSecond() : 0,
           officePort);
     } catch (IOException e) {
-      throw new UncheckedIOException("cannot tell the free space of " + data.root(), e);
+      throw new UncheckedIOException("cannot determine the free space of " + data.root(), e);
     }
   }
 

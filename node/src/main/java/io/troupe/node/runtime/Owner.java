@@ -48,7 +48,7 @@ record Owner(NodeId node, Optional<UUID> objects) {
     } catch (IllegalArgumentException e) {
       throw new IOException(file + " is damaged: " + e.getMessage(), e);
     }
-    throw new IOException(file + " is damaged: it names no node");
+    throw new IOException(file + " is damaged: it contains no node id");
   }
 
   void write(Path part) throws IOException {

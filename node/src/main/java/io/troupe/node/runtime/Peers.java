@@ -58,7 +58,7 @@ final class Peers implements ClusterMemory {
       try {
         this.cluster = Optional.of(UUID.fromString(text));
       } catch (IllegalArgumentException e) {
-        throw new IOException(id + " holds no uuid but '" + text + "'", e);
+        throw new IOException(id + " does not contain a UUID: '" + text + "'", e);
       }
     } else {
       this.cluster = Optional.empty();

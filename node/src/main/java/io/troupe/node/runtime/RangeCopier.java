@@ -73,7 +73,10 @@ final class RangeCopier implements AutoCloseable {
   /** Returns at once. */
   void copy(FileId to, ReplicaCommand.CopyRange c) {
     if (!free.tryAcquire()) {
-      c.replyTo().tell(Result.failed(Errno.EBUSY, "this node is at " + AT_ONCE + " copies"));
+      c.replyTo()
+          .tell(
+              Result.failed(
+                  Errno.EBUSY, "this node is already running " + AT_ONCE + " server-side copies"));
       return;
     }
     Thread.ofPlatform().daemon().name("copy").start(() -> c.replyTo().tell(outcome(to, c)));
@@ -151,7 +154,7 @@ final class RangeCopier implements AutoCloseable {
                   piece.asSlice(0, Math.min(PIECE_BYTES, length - copied))));
       boolean isLate = Instant.now().isAfter(until);
       if (isLate && copied == 0) {
-        throw new FsException(Errno.EAGAIN, "its client is about to give up");
+        throw new FsException(Errno.EAGAIN, "the client's deadline has passed");
       }
       if (isLate || read == 0) {
         break;

@@ -86,7 +86,9 @@ final class Seeds {
         return Optional.empty();
       } else if (mayBegin && !isAnyThere) {
         LOG.warn(
-            "security=none event=begins-open hint=\"whoever reaches a port can read and change everything; a cluster is closed where its first node has role dir and no --seed, see docs/keys.md\"");
+            "security=none event=begins-open hint=\"anyone who can reach a port can read and"
+                + " change all data; to start a secured cluster, start its first node with role"
+                + " dir and without --seed\"");
         return Optional.empty();
       } else if (isLate) {
         throw new IOException(
@@ -148,7 +150,9 @@ final class Seeds {
   private static IOException refusedBy(String seed) {
     Probe.callWithoutKey(seed);
     return new IOException(
-        "cannot join the cluster: %s lets nobody in without a key; start this node with --join and a token of troupe invite (a cluster is open where its first node has troupe.security = none)"
+        ("cannot join the cluster: %s requires a key; start this node with --join and a"
+                + " token from troupe invite (for a cluster without authentication, start its"
+                + " first node with troupe.security = none)")
             .formatted(seed));
   }
 

@@ -17,7 +17,7 @@ import org.apache.pekko.actor.typed.ActorSystem;
  */
 final class Startup {
   static final String TAKEN_OUT =
-      "this node was taken out of the cluster and has ended; start it again";
+      "this node was evicted from the cluster and has stopped; restart it";
 
   private Startup() {}
 
@@ -43,7 +43,7 @@ final class Startup {
       throws InterruptedException {
     Registry registry = Registry.get(system);
     Waiting waiting = Waiting.get(system);
-    waiting.becomes("the directory, of which most nodes that keep it have to run");
+    waiting.becomes("a quorum of the DIR's members");
     long end = System.nanoTime() + limit.toNanos();
     while (System.nanoTime() < end) {
       requireMember(system);

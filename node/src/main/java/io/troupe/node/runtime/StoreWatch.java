@@ -43,7 +43,8 @@ final class StoreWatch {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof CorruptionException) {
         return Optional.of(
-            "the store in %s is damaged (%s): troupe lsm repair %s mends it, and tells what is lost"
+            ("the store in %s is damaged (%s): run troupe lsm repair %s, which also reports"
+                    + " what is lost")
                 .formatted(directory, cause.getMessage(), directory));
       }
     }
@@ -63,7 +64,8 @@ final class StoreWatch {
         LOG.info("directory={} event=has-room-again", directory);
       } else {
         LOG.warn(
-            "directory={} event=disk-nearly-full effect=\"nothing new is stored, deletions are\"",
+            "directory={} event=disk-nearly-full effect=\"new data is rejected; deletions"
+                + " still work\"",
             directory);
       }
     }

@@ -72,7 +72,7 @@ final class CheckedTreeTest {
     tree.directory(ROOT, "/");
 
     assertThat(tree.summary())
-        .isEqualTo("2 files, 30 B: all can be read, copies were damaged in 1 place, and mended");
+        .isEqualTo("2 files, 30 B: all can be read, copies were damaged in 1 place and repaired");
     assertThat(tree.isWhole()).isTrue();
     assertThat(told).isEmpty();
   }
@@ -101,7 +101,7 @@ final class CheckedTreeTest {
         .singleElement()
         .asString()
         .startsWith("/f")
-        .endsWith("r/lost: 2 objects are damaged in all copies");
+        .endsWith("r/lost: 2 objects are damaged in all replicas");
     assertThat(tree.summary()).startsWith("2 files, 10 B: 1 cannot be read");
     assertThat(tree.isWhole()).isFalse();
   }

@@ -79,11 +79,12 @@ class ConcernsTest {
                 List.of(service(1, true, 0), service(2, true, 40), service(3, false, 500)),
                 partitions))
         .satisfiesExactly(
-            c -> assertThat(c).startsWith("node h:1 stores nothing new"),
-            c -> assertThat(c).startsWith("the disk of node h:2 fills"),
-            c -> assertThat(c).startsWith("node h:3 is offline").endsWith("give-up " + node(3)),
-            c -> assertThat(c).isEqualTo("partition v/0 is served by nobody: away are h:3"),
-            c -> assertThat(c).isEqualTo("partition v/1 is served by nobody: away are h:3"));
+            c -> assertThat(c).startsWith("node h:1 accepts no new data"),
+            c -> assertThat(c).startsWith("node h:2 is low on disk space"),
+            c ->
+                assertThat(c).startsWith("node h:3 is offline").endsWith("decommission " + node(3)),
+            c -> assertThat(c).isEqualTo("partition v/0 has no master: offline members: h:3"),
+            c -> assertThat(c).isEqualTo("partition v/1 has no master: offline members: h:3"));
   }
 
   @Test
@@ -129,7 +130,7 @@ class ConcernsTest {
 
     assertThat(Concerns.of(view, List.of()))
         .containsExactly(
-            "node h:3 was given up, and still counts as a member: troupe directory replace "
+            "node h:3 was decommissioned but is still a member: troupe directory replace "
                 + node(3)
                 + " NEW");
     assertThat(PartitionName.lost(view, "h:3")).isEqualTo(node(3));
@@ -143,7 +144,7 @@ class ConcernsTest {
             concerns(
                 List.of(new ServiceStatus(r, true, 0, -90)),
                 List.of(PartitionRecord.first(List.of(node(1))))))
-        .containsExactly("the clock of node h:1 is 90 s late: run NTP on all nodes");
+        .containsExactly("the clock of node h:1 is 90 s behind: run NTP on all nodes");
   }
 
   private static ServiceStatus osd(int number, String host, String zone) {
@@ -181,18 +182,19 @@ class ConcernsTest {
     assertThat(of(osds, set, served(1, 1, new MemberStatus(node(3), true, 100)))).isEmpty();
     assertThat(of(osds, set, served(1, 1, new MemberStatus(node(3), true, 45, 200))))
         .containsExactly(
-            "content has copies missing, in 1 of 1 sets of OSDs (degraded); each set can"
-                + " lose one OSD more; they are made (set 1 has 45 %), which takes some 3m more");
+            "content has missing replicas in 1 of 1 replica sets (degraded); each set"
+                + " tolerates one more OSD failure; backfill is running (set 1 at 45 %),"
+                + " about 3m left");
     assertThat(of(osds.subList(0, 2), set, served(1, 1, new MemberStatus(node(3), true, 0))))
         .containsExactly(
-            "content has copies missing, in 1 of 1 sets of OSDs (degraded); the next OSD that"
-                + " fails may put 1 of them out of reach, whose files are not counted;"
-                + " there is no other OSD to make them on: start one");
+            "content has missing replicas in 1 of 1 replica sets (degraded); one more"
+                + " OSD failure may make 1 of them unavailable, with an unknown number of"
+                + " files; no other OSD is available for backfill: start one");
     List<ServiceStatus> another = List.of(osds.get(0), osds.get(1), osd(4, "d", ""));
     assertThat(of(another, set))
         .singleElement()
         .asString()
-        .endsWith("or at once after troupe osd remove or troupe give-up");
+        .endsWith("or immediately after troupe osd remove or troupe decommission");
   }
 
   private static PartitionStatus counted(int set, long files) {
@@ -215,10 +217,10 @@ class ConcernsTest {
     Copies some = Copies.of(view, List.of(counted(1, 700)));
 
     assertThat(all.missing().orElseThrow())
-        .contains("2 of them out of reach, with up to 742 files;");
+        .contains("2 of them unavailable, with up to 742 files;");
     assertThat(all.json()).containsEntry("degraded", true).containsEntry("endangeredFiles", 742L);
     assertThat(some.missing().orElseThrow())
-        .contains("up to 700 files and those of 1 set not counted;");
+        .contains("up to 700 files plus the files of 1 set not yet counted;");
     assertThat(some.json()).doesNotContainKey("endangeredFiles");
   }
 
@@ -291,7 +293,7 @@ class ConcernsTest {
     assertThat(of(List.of(osd(1, "a", ""), osd(2, "b", ""), osd(3, "c", "")), set, refilled))
         .singleElement()
         .asString()
-        .contains("the next OSD that fails may put 1 of them out of reach");
+        .contains("one more OSD failure may make 1 of them unavailable");
   }
 
   /** They have all their copies, and yet each OSD of them has to be there. */
@@ -311,7 +313,7 @@ class ConcernsTest {
     assertThat(Concerns.of(view, List.of(served(1, 1, new MemberStatus(node(3), true, 45)))))
         .singleElement()
         .asString()
-        .contains("in 1 of 2 sets", "the next OSD that fails may put 1 of them out of reach");
+        .contains("in 1 of 2 replica sets", "one more OSD failure may make 1 of them unavailable");
   }
 
   /** Two sets are filled at a time: two more take as long as one. */
@@ -343,13 +345,11 @@ class ConcernsTest {
     OsdSet set = new OsdSet(1, PartitionRecord.first(List.of(node(1), node(2))));
 
     assertThat(of(List.of(osd(1, "a", "x"), osd(2, "a", "x")), set))
-        .containsExactly(
-            "copies of the same content are on one host, in 1 of 1 sets of OSDs: start OSDs on"
-                + " others");
+        .containsExactly("replicas share a host in 1 of 1 replica sets: start OSDs on other hosts");
     assertThat(of(List.of(osd(1, "a", "x"), osd(2, "b", "x")), set))
         .singleElement()
         .asString()
-        .contains("are in one zone");
+        .contains("share a zone");
     assertThat(of(List.of(osd(1, "a", "x"), osd(2, "b", "y")), set)).isEmpty();
   }
 
@@ -361,15 +361,15 @@ class ConcernsTest {
     assertThat(of(services, set))
         .singleElement()
         .asString()
-        .startsWith("content has copies missing, in 1 of 1 sets");
+        .startsWith("content has missing replicas in 1 of 1 replica sets");
     assertThat(of(services.subList(0, 1), set))
         .first()
         .isEqualTo(
-            "content is out of reach: most of the OSDs that keep it are away: "
+            "content is unavailable: a replica set has lost its quorum; offline OSDs: "
                 + node(2)
                 + ", "
                 + node(3)
-                + "; start them again, there is no other way to it");
+                + "; restart them, the data cannot be read without them");
   }
 
   @Test
@@ -378,14 +378,14 @@ class ConcernsTest {
     ServiceStatus away = new ServiceStatus(osd(2, "b", "").record(), false, 0);
 
     assertThat(of(List.of(osd(1, "a", ""), away), two))
-        .contains("node b:2 is offline, and content is out of reach: start it again")
-        .noneMatch(c -> c.contains("osd remove " + node(2)) || c.contains("give-up"));
+        .contains("node b:2 is offline, and data is unavailable: restart it")
+        .noneMatch(c -> c.contains("osd remove " + node(2)) || c.contains("decommission"));
   }
 
   @Test
   void whoMakesAVolumeHearsWhatTwoCopiesAreGoodFor() {
     assertThat(MakeVolumeCommand.warning(2))
-        .hasValueSatisfying(w -> assertThat(w).contains("out of reach", "3 copies"));
+        .hasValueSatisfying(w -> assertThat(w).contains("unavailable", "3 replicas"));
     assertThat(MakeVolumeCommand.warning(1)).isEmpty();
     assertThat(MakeVolumeCommand.warning(3)).isEmpty();
   }
@@ -415,7 +415,7 @@ class ConcernsTest {
         .isEqualTo(new PartitionChange.Replace(node(1), node(2)));
     assertThat(Wish.add(view, "h:1").change()).isEqualTo(new PartitionChange.Add(node(2)));
     assertThatThrownBy(() -> Wish.remove(view, "h:1"))
-        .hasMessageContaining("several nodes are called h:1: name the one by its uuid");
+        .hasMessageContaining("several nodes match h:1: specify the UUID");
   }
 
   @Test

@@ -32,7 +32,7 @@ final class ExplanationTest {
   @Test
   void namesTheFileAndNoClass() {
     assertThat(Explanation.of(new AccessDeniedException("/data")))
-        .contains("no permission for /data");
+        .contains("permission denied: /data");
     assertThat(Explanation.of(new NoSuchFileException("/data"))).contains("/data does not exist");
   }
 

@@ -31,7 +31,7 @@ final class LostPartsTest {
                     loss("osd.file", "a", "b"),
                     loss("state", "Directory", "Directory"))))
         .satisfiesExactly(
-            content -> assertThat(content).contains("content", "EIO"),
+            content -> assertThat(content).contains("data", "EIO"),
             directory -> assertThat(directory).contains("all volumes"));
   }
 

@@ -19,7 +19,9 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -33,6 +35,20 @@ final class MistakesTest {
   private static final String NO_NAME = "x".repeat(64);
 
   @TempDir Path dir;
+
+  private final Set<Thread> earlierThreads = Thread.getAllStackTraces().keySet();
+
+  /** The ActorSystem of a failed start stops later, and would log into the next test's output. */
+  @AfterEach
+  void awaitActorSystems() {
+    Eventually.holds(
+        "the ActorSystem has stopped",
+        Duration.ofSeconds(30),
+        () ->
+            Thread.getAllStackTraces().keySet().stream()
+                .filter(thread -> thread.getName().startsWith("troupe-scheduler"))
+                .allMatch(earlierThreads::contains));
+  }
 
   private record Run(int status, String out, String err) {}
 
@@ -71,16 +87,18 @@ final class MistakesTest {
       isOneLine(
           node("--roles", "dir", "--host", "127.0.0.1", "--port", port),
           "port " + port + " of 127.0.0.1 is in use",
-          "--port takes another");
+          "choose another with --port");
     }
     // An address for documentation, which no machine has.
     isOneLine(
         node("--roles", "dir", "--host", "192.0.2.1", "--port", "0"),
-        "192.0.2.1 is no address of this machine");
+        "192.0.2.1 is not an address of this machine");
     isOneLine(
-        node("--roles", "dir", "--host", NO_NAME, "--port", "0"), NO_NAME + " has no address");
+        node("--roles", "dir", "--host", NO_NAME, "--port", "0"), NO_NAME + " cannot be resolved");
     isOneLine(
-        node("--roles", "dir", "--port", "70000"), "troupe.node.port must be up to 65535", "70000");
+        node("--roles", "dir", "--port", "70000"),
+        "troupe.node.port must be at most 65535",
+        "70000");
     isOneLine(node("--roles", "dir", "--seed", "a:b", "--port", "0"), "not an address", "a:b");
     isOneLine(run("status", "--node", NO_NAME), NO_NAME + ":2551: the name has no address");
     isOneLine(run("status", "--node", "::1"), "with brackets around one of IPv6");
@@ -116,7 +134,7 @@ final class MistakesTest {
     "help nosuch, 'Unknown subcommand ''nosuch''; ', troupe --help",
     "mkvol, 'Missing required parameter: ''NAME''', troupe mkvol --help",
     "mkvol a --mode 999, 'must be octal, such as 755, not 999', troupe mkvol --help",
-    "mkvol a --object-size 10XB, 'no size such as 64KiB', troupe mkvol --help",
+    "mkvol a --object-size 10XB, 'not a size such as 64KiB', troupe mkvol --help",
     "node --roles x --data d, 'expected one of [DIR, MRC, OSD, GATEWAY]', troupe node --help",
   })
   void ofUsage(String command, String cause, String help) {
@@ -132,8 +150,8 @@ final class MistakesTest {
     Path file = Files.createFile(dir.resolve("file"));
 
     isOneLine(run("replicas", "set", file.toString(), "8"), "must be 1 to 7, not 8");
-    isOneLine(run("replicas", "set", dir.toString(), "3"), "is in no mounted Troupe volume");
-    isOneLine(run("replicas", "set", file.toString(), "3"), "is in no mounted Troupe volume");
+    isOneLine(run("replicas", "set", dir.toString(), "3"), "is not in a mounted Troupe volume");
+    isOneLine(run("replicas", "set", file.toString(), "3"), "is not in a mounted Troupe volume");
     isOneLine(run("replicas", "set", dir.resolve("none").toString(), "3"), "none");
   }
 
@@ -217,7 +235,7 @@ final class MistakesTest {
   @Test
   void ofFilesThatAreNotThere() {
     isOneLine(run("info", dir.resolve("f").toString()), dir.resolve("f") + " does not exist");
-    isOneLine(run("info", dir.toString()), "is in no mounted Troupe volume");
+    isOneLine(run("info", dir.toString()), "is not in a mounted Troupe volume");
     isOneLine(run("umount", dir.toString()), "no Troupe volume is mounted on");
   }
 
@@ -237,7 +255,7 @@ final class MistakesTest {
             "troupe.node.port = 2600 | " + file + " line 1");
     assertThat(run(base.toArray(String[]::new)).out())
         .containsPattern("troupe.node.join-timeout = 30s +default\n");
-    isOneLine(run("config", "troupe.nod"), "no key is called troupe.nod");
+    isOneLine(run("config", "troupe.nod"), "unknown setting troupe.nod");
   }
 
   @Test
@@ -272,6 +290,6 @@ final class MistakesTest {
     assertThat(run.out())
         .contains("MISSING  data directory " + file + ": " + file + " is a file")
         .contains("note     node 127.0.0.1:" + port + ": no process listens there yet")
-        .contains("MISSING  node " + NO_NAME + ":2551: the name has no address");
+        .contains("MISSING  node " + NO_NAME + ":2551: the name cannot be resolved");
   }
 }

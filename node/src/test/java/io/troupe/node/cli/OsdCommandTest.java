@@ -129,7 +129,8 @@ final class OsdCommandTest {
 
     ReplicasSetCommand.requireProtocol(view, view.protocol());
     assertThatThrownBy(() -> ReplicasSetCommand.requireProtocol(view, view.protocol() + 1))
-        .hasMessageContaining("h1:2551 (offline), h2:2551; upgrade them, or troupe give-up");
+        .hasMessageContaining(
+            "h1:2551 (offline), h2:2551; upgrade them, or run troupe decommission");
   }
 
   @Test
@@ -144,10 +145,10 @@ final class OsdCommandTest {
   void whateverWouldBeLostKeepsIt() {
     assertThat(keeps(osd(1), List.of())).contains("stop its node first");
     assertThat(keeps(osd(1, true, 7, 1), List.of())).contains("troupe osd drain");
-    assertThat(keeps(osd(1, false, 7, 1), List.of())).contains("files with one copy");
+    assertThat(keeps(osd(1, false, 7, 1), List.of())).contains("unreplicated files");
     assertThat(keeps(osd(1, false, 0, 0), served(80), SET))
-        .contains("of 1 set of OSDs no other one is known to have everything");
-    assertThat(keeps(osd(1, false, 0, 0), List.of(), SET)).contains("troupe give-up");
+        .contains("no other OSD is known to have a complete replica of 1 replica set");
+    assertThat(keeps(osd(1, false, 0, 0), List.of(), SET)).contains("troupe decommission");
   }
 
   @Test
@@ -171,8 +172,8 @@ final class OsdCommandTest {
     OsdSet two = new OsdSet(1, PartitionRecord.first(List.of(node(1), node(2))));
 
     assertThat(keeps(osd(1, false, 0, 0), served(100), two))
-        .startsWith("1 set of OSDs cannot be read")
-        .contains("start it again", "give-up does not change that");
+        .startsWith("without it there is no quorum in 1 replica set")
+        .contains("restart it", "even after troupe decommission");
   }
 
   /** A new machine runs at the address of the one that goes. */
@@ -202,7 +203,7 @@ final class OsdCommandTest {
     assertThat(PartitionName.leaving(view(both), "h1:2551")).isEqualTo(node(4));
     assertThat(OsdRemoveCommand.keeps(view(both), List.of(), node(4)))
         .hasValueSatisfying(
-            t -> assertThat(t).startsWith("the one that had its address before is removed"));
+            t -> assertThat(t).startsWith("the previous OSD at this address is already removed"));
     ServiceStatus stopped = new ServiceStatus(next.record(), false, 0);
     assertThat(PartitionName.leaving(view(List.of(givenUp, stopped), SET), "h1:2551"))
         .isEqualTo(node(4));
@@ -219,17 +220,18 @@ final class OsdCommandTest {
     OsdSet otherMoves = other.keptBy(other.keepers().wanting(List.of(node(4), node(2), node(3))));
 
     assertThat(leaving(with(osd(1), 2, 3, 4), moving))
-        .isEqualTo("1 set of OSDs still to go; set 1 is copied to h4:2551: 30 %");
+        .isEqualTo("1 replica set left to move; copying set 1 to h4:2551: 30 %");
     assertThat(leaving(with(osd(1), 2, 3, 4), SET, otherMoves))
-        .endsWith("copies of other sets are made first");
-    assertThat(leaving(with(osd(1), 2, 3, 4), SET)).endsWith("the next one begins in some seconds");
+        .endsWith("other sets are backfilled first");
+    assertThat(leaving(with(osd(1), 2, 3, 4), SET))
+        .endsWith("the next set starts in a few seconds");
     assertThat(leaving(with(osd(1), 2, 3), SET))
-        .endsWith("no other OSD has room for them: start one more");
+        .endsWith("no other OSD has enough free space: add an OSD");
     assertThat(leaving(List.of(osd(1), osd(2), osd(3, false, 0, 0), osd(4)), SET))
-        .endsWith("waits for OSD h3:2551, which is away, or for another in its place");
+        .endsWith("waiting for offline OSD h3:2551 to return or be replaced");
     assertThat(leaving(with(osd(1, false, 0, 0), 2, 3, 4), SET))
-        .contains("it is away", "troupe osd remove");
-    assertThat(leaving(with(osd(1), 2, 3, 4), other)).isEqualTo("no set of OSDs needs it any more");
+        .contains("it is offline", "troupe osd remove");
+    assertThat(leaving(with(osd(1), 2, 3, 4), other)).isEqualTo("no replica set needs it any more");
   }
 
   @Test
@@ -240,13 +242,13 @@ final class OsdCommandTest {
             t ->
                 assertThat(t)
                     .endsWith(
-                        "is not empty: 12 files with one copy (3.0 MiB) stay on it: no other OSD"
+                        "is not empty: 12 files with one copy (3.0 MiB) remain on it: no other OSD"
                             + " has room"));
     assertThat(leftOver(osd(1, true, 1, 1)))
         .hasValueSatisfying(
-            t -> assertThat(t).contains("1 file with one copy (little)", "an earlier version"));
+            t -> assertThat(t).contains("1 file with one copy (little)", "an older release"));
     assertThat(leftOver(staying(1, 0, "they are away")))
-        .hasValueSatisfying(t -> assertThat(t).contains("files without content stay on it"));
+        .hasValueSatisfying(t -> assertThat(t).contains("empty files remain on it"));
   }
 
   @Test
@@ -290,7 +292,11 @@ final class OsdCommandTest {
 
     assertThat(leftOver(keeps))
         .hasValueSatisfying(
-            t -> assertThat(t).contains("keeps metadata. Do not stop it", "partition replace"));
+            t ->
+                assertThat(t)
+                    .contains(
+                        "stores metadata. Replace the node before you stop it",
+                        "partition replace"));
     assertThat(OsdRow.of(view(List.of(keeps)), List.of()))
         .singleElement()
         .satisfies(row -> assertThat(row.text()).contains("drains").doesNotContain("empty"));

@@ -71,9 +71,9 @@ final class ConfigurationTest {
         .hasMessageContaining("troupe.node.port")
         .hasMessageContaining("must be a number");
     assertThatThrownBy(() -> load(Optional.empty(), Map.of("troupe.directory.offline-after", "x")))
-        .hasMessageContaining("must be a time");
+        .hasMessageContaining("must be a duration");
     assertThatThrownBy(() -> load(Optional.empty(), Map.of("troupe.directory.offline-after", "3")))
-        .hasMessageContaining("must be a time");
+        .hasMessageContaining("must be a duration");
   }
 
   @Test
@@ -101,9 +101,9 @@ final class ConfigurationTest {
   void aSlipInTheFirstPartOfAKeyIsAnError() throws IOException {
     Path f = file("trupe.node.port = 1");
     assertThatThrownBy(() -> load(Optional.of(f), Map.of()))
-        .hasMessageContaining("is troupe meant?");
+        .hasMessageContaining("did you mean troupe?");
     assertThatThrownBy(() -> load(Optional.empty(), Map.of("peko.loglevel", "DEBUG")))
-        .hasMessageContaining("is pekko meant?");
+        .hasMessageContaining("did you mean pekko?");
 
     // A name of the file's own.
     Path own = file("level = DEBUG, pekko.loglevel = ${level}");

@@ -81,7 +81,8 @@ final class ClosedClusterTest {
                       "node --port 0 --data %s --join %s".formatted(dir.resolve("late"), token))
                   .output())
           .isEqualTo(
-              "troupe: cannot join: the token was used before, or has expired; troupe invite makes another");
+              "troupe: cannot join: the token was already used or has expired; create"
+                  + " another with troupe invite");
       assertThat(cluster.stranger("troupe: ", "status --node " + cluster.head()).readyLine())
           .contains("lets nobody in without a key; troupe client create");
       saysOnce(head, "a process without a key has tried to connect");
@@ -127,7 +128,7 @@ final class ClosedClusterTest {
                       "node --roles osd --port 0 --data %s --seed %s -Dtroupe.node.join-timeout=5s"
                           .formatted(dir.resolve("osd"), cluster.head()))
                   .readyLine())
-          .contains("lets nobody in without a key; start this node with --join");
+          .contains("requires a key; start this node with --join");
 
       saysOnce(head, "the key of client gone was withdrawn");
       saysOnce(head, "the key of client stranger is of another cluster");

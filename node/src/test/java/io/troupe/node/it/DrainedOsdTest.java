@@ -104,7 +104,7 @@ final class DrainedOsdTest {
       String drained = verb("is empty", "osd", "drain", uuid);
 
       assertThat(drained)
-          .contains("3 sets of OSDs still to go", "no set of OSDs needs it any more");
+          .contains("3 replica sets left to move", "no replica set needs it any more");
       application.await(20);
       alone.await(10);
       leaves.kill();

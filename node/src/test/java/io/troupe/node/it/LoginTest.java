@@ -93,7 +93,7 @@ final class LoginTest {
         Eventually.holds(
             "it goes on with the next key", LIMIT, () -> writesAndReads(home, "/second"));
 
-        cluster.verb("is withdrawn", "key withdraw user." + USER);
+        cluster.verb("is revoked", "key revoke user." + USER);
         Eventually.holds(
             "it is put out",
             LIMIT,

@@ -103,7 +103,7 @@ final class MountCallsTest {
         assertThat(changes(later, "end")).isEqualTo(live.subList(1, live.size()));
       }
       assertThatThrownBy(() -> await(home.watch("/w", "yesterday")))
-          .hasMessageContaining("yesterday is no cursor of this volume");
+          .hasMessageContaining("yesterday is not a cursor of this volume");
 
       Shell.run(mount, "rmdir w/end w");
 

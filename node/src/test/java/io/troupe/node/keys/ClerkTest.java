@@ -65,7 +65,7 @@ final class ClerkTest {
     assertThat(Token.decode(token.encode().replaceAll("(.{40})", "$1\r\n "))).isEqualTo(token);
     for (int end = 0; end < token.encode().length(); end++) {
       String cut = token.encode().substring(0, end);
-      assertThatThrownBy(() -> Token.decode(cut)).hasMessageContaining("no whole token");
+      assertThatThrownBy(() -> Token.decode(cut)).hasMessageContaining("incomplete token");
     }
   }
 
@@ -75,7 +75,7 @@ final class ClerkTest {
     Token late = invite("osd");
 
     assertThat(bearer(join(used)).roles()).containsExactly(Role.OSD);
-    assertThatThrownBy(() -> join(used)).hasMessageContaining("used before");
+    assertThatThrownBy(() -> join(used)).hasMessageContaining("already used");
     now = now.plusSeconds(61);
     assertThatThrownBy(() -> join(late)).hasMessageContaining("expired");
   }
@@ -93,15 +93,16 @@ final class ClerkTest {
 
     for (Optional<Bearer> caller : List.of(osd, client, Optional.<Bearer>empty())) {
       assertThatThrownBy(() -> ask(caller, Clerk.INVITE, "dir", "60"))
-          .hasMessageContaining("takes");
+          .hasMessageContaining("requires");
       assertThatThrownBy(() -> ask(caller, Clerk.CREATE, "x", PUBLIC))
-          .hasMessageContaining("takes");
-      assertThatThrownBy(() -> ask(caller, Clerk.WITHDRAW, "laptop")).hasMessageContaining("takes");
-      assertThatThrownBy(() -> ask(caller, Clerk.LIST)).hasMessageContaining("takes");
+          .hasMessageContaining("requires");
+      assertThatThrownBy(() -> ask(caller, Clerk.WITHDRAW, "laptop"))
+          .hasMessageContaining("requires");
+      assertThatThrownBy(() -> ask(caller, Clerk.LIST)).hasMessageContaining("requires");
     }
     assertThat(bearer(ask(client, OfficeWords.RENEW, PUBLIC))).isEqualTo(client.orElseThrow());
     assertThatThrownBy(() -> ask(Optional.empty(), OfficeWords.RENEW, PUBLIC))
-        .hasMessageContaining("takes a key");
+        .hasMessageContaining("requires a key");
   }
 
   @Test
@@ -134,7 +135,7 @@ final class ClerkTest {
 
     isDiskFull = true;
     assertThatThrownBy(() -> ask(DIR, Clerk.WITHDRAW, "laptop"))
-        .hasMessageContaining("is withdrawn, and all nodes know");
+        .hasMessageContaining("is revoked and all nodes were notified");
     assertThat(Ledger.entries(ledger.lines())).containsExactly(new Ledger.Entry(laptop, true));
     isDiskFull = false;
     ledger.add(List.of());

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
 final class CertificateLoginTest {
-  private static final String FOREIGN = "by an authority that this cluster believes";
+  private static final String FOREIGN = "from a trusted CA";
 
   private final OtherAuthority authority = new OtherAuthority();
   @TempDir Path dir;
@@ -62,13 +62,13 @@ final class CertificateLoginTest {
       assertThatThrownBy(() -> office.byCertificate(authority.server()))
           .hasMessageContaining(FOREIGN);
       assertThatThrownBy(() -> office.byCertificate(authority.person("O=Example")))
-          .hasMessageContaining("one common name, and has 0");
+          .hasMessageContaining("one common name, but has 0");
       assertThatThrownBy(() -> office.byCertificate(authority.person("CN=alice+CN=bob")))
-          .hasMessageContaining("one common name, and has 2");
+          .hasMessageContaining("one common name, but has 2");
       assertThatThrownBy(() -> office.byCertificate(expired)).isInstanceOf(IOException.class);
       assertThatThrownBy(() -> office.byCertificate(stolen)).isInstanceOf(IOException.class);
       assertThatThrownBy(() -> office.logIn(500, Optional.empty(), LoginDesk.CERTIFICATE))
-          .hasMessageContaining("takes logins alone");
+          .hasMessageContaining("only accepts logins");
       assertThat(office.ledger.lines()).isEmpty();
     }
   }
@@ -98,7 +98,7 @@ final class CertificateLoginTest {
           StandardOpenOption.APPEND);
 
       assertThatThrownBy(() -> office.byCertificate(lost))
-          .hasMessageContaining("cannot check logins now");
+          .hasMessageContaining("cannot verify logins");
     }
   }
 
@@ -116,7 +116,7 @@ final class CertificateLoginTest {
               new String[] {Clerk.CREATE, "x", fresh},
               new String[] {Clerk.INVITE, "dir", "60"})) {
         assertThatThrownBy(() -> office.askDesk(Optional.of(posing), words))
-            .hasMessageContaining("takes logins alone");
+            .hasMessageContaining("only accepts logins");
         assertThatThrownBy(() -> office.askClerk(posing, words))
             .hasMessageContaining("no answer of the office");
       }

@@ -23,8 +23,8 @@ import org.junit.jupiter.api.io.TempDir;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Requires(Prerequisite.SLAPD)
 final class LdapLoginTest {
-  private static final String WRONG = "the name or the password is wrong";
-  private static final String CANNOT = "cannot check logins now";
+  private static final String WRONG = "wrong user name or password";
+  private static final String CANNOT = "cannot verify logins";
 
   private final OtherAuthority authority = new OtherAuthority();
   private Optional<Slapd> slapd = Optional.empty();
@@ -104,7 +104,7 @@ final class LdapLoginTest {
       assertThatThrownBy(() -> office.byPassword("twin", "secret of twin"))
           .hasMessageContaining(CANNOT);
       assertThatThrownBy(() -> office.byPassword("admin", "secret of admin"))
-          .hasMessage("admin has the uid 0, and logins begin at 1000");
+          .hasMessage("admin has uid 0, but logins require at least uid 1000");
     }
   }
 

@@ -135,7 +135,7 @@ final class LoginCommandTest {
         .startsWith("0 ")
         .endsWith("--key " + dir.resolve("key.pem"));
     assertThat(logIn("", "--certificate %1$s --out %1$s".formatted(file)))
-        .contains("is no key of a login");
+        .contains("is not one of your login keys");
 
     assertThat(shown).containsExactly(new Proof.Certificate(alice.chain()));
     assertThat(KeyFile.of(found())).isEmpty();
@@ -173,7 +173,7 @@ final class LoginCommandTest {
     logger.setAdditive(false);
     try {
       assertThat(logIn("guess\n", "--user mistyped"))
-          .isEqualTo("1 troupe: cannot log in: the name or the password is wrong");
+          .isEqualTo("1 troupe: cannot log in: wrong user name or password");
       assertThat(logIn("breaks", "--token -"))
           .startsWith("1 troupe: cannot log in: the cluster cannot")
           .hasLineCount(1);
@@ -196,13 +196,13 @@ final class LoginCommandTest {
   void saysWhatIsWrongBeforeItCalls() {
     assertThat(logIn("\n", "--user alice")).isEqualTo("1 troupe: the password is empty");
     assertThat(logIn("x".repeat(30_000), "--token -"))
-        .isEqualTo("1 troupe: a token has up to 20000 bytes");
+        .isEqualTo("1 troupe: a token can have at most 20000 bytes");
     assertThat(logIn("", "--token the.token.itself")).startsWith("1 ").doesNotContain("itself");
     assertThat(logIn("", "--token - --user alice")).startsWith("2 ").hasLineCount(1);
     assertThat(logIn("", "--certificate " + dir.resolve("none"))).endsWith("none does not exist");
     assertThat(run("", "login " + office.word().encode().substring(0, 60)))
-        .contains("no whole word");
-    assertThat(run("", "invite")).startsWith("2 troupe: it takes either --roles or --users");
+        .contains("incomplete login string");
+    assertThat(run("", "invite")).startsWith("2 troupe: specify either --roles or --users");
     assertThat(run("", "invite --users --minutes 5")).startsWith("2 ");
     assertThat(shown).isEmpty();
   }

@@ -84,7 +84,7 @@ final class LoginKeysTest {
       assertThat(List.of(-2, -302, -49)).allMatch(gids::reaches);
       assertThat(gids.reaches(-48)).isFalse();
       assertThatThrownBy(() -> office.askClerk(key, Clerk.LIST))
-          .hasMessageContaining("takes the key of a node");
+          .hasMessageContaining("requires the key of a node");
       assertThat(
               office.askDesk(
                   Optional.empty(),
@@ -106,7 +106,7 @@ final class LoginKeysTest {
           new int[][] {{0, 100}, {499, 100}, {65_534, 100}, {-1, 100}, {500, 0}, {500, -1}}) {
         ids = new UserIds(barred[0], barred[1], List.of());
         assertThatThrownBy(() -> office.byPassword("alice", RIGHT))
-            .hasMessageStartingWith("alice has the ");
+            .hasMessageMatching("alice has (the )?(uid|primary group) .*");
       }
       ids = new UserIds(500, 100, List.of());
       assertThat(TestOffice.grant(office.byPassword("alice", RIGHT))).contains("users:500/0:500");
@@ -130,7 +130,7 @@ final class LoginKeysTest {
       Key key = office.byPassword("alice", RIGHT);
 
       assertThatThrownBy(() -> office.askClerk(key, OfficeWords.RENEW, PUBLIC))
-          .hasMessageContaining("is not renewed");
+          .hasMessageContaining("cannot be renewed");
     }
   }
 
@@ -153,7 +153,7 @@ final class LoginKeysTest {
       }
       for (Key in : List.of(bob, later)) {
         assertThatThrownBy(() -> office.askClerk(in, Clerk.LIST))
-            .hasMessageContaining("takes the key of a node");
+            .hasMessageContaining("requires the key of a node");
       }
       assertThat(id(office.byPassword("alice", RIGHT))).isEqualTo(id(later));
       assertThat(office.ledger.lines()).hasSize(4);
@@ -182,9 +182,9 @@ final class LoginKeysTest {
 
       assertThat(names).hasSameSizeAs(users).contains("user.a_b");
       assertThatThrownBy(() -> office.asOperator(Clerk.CREATE, "user.carol", PUBLIC))
-          .hasMessageContaining("for those who log in");
+          .hasMessageContaining("reserved for logins");
       assertThatThrownBy(() -> office.byPassword("old", RIGHT))
-          .hasMessageContaining("a machine has a key called user.old");
+          .hasMessageContaining("a client machine has a key named user.old");
     }
   }
 
@@ -198,7 +198,7 @@ final class LoginKeysTest {
       office.protocol = Protocol.GRANTS;
       office.isDiskFull = true;
       assertThatThrownBy(() -> office.byPassword("alice", RIGHT))
-          .hasMessageContaining("cannot note the key");
+          .hasMessageContaining("cannot record the key");
     }
   }
 
@@ -208,7 +208,7 @@ final class LoginKeysTest {
       for (int i = 0; i < 10; i++) {
         office.byPassword("bob", RIGHT);
         assertThatThrownBy(() -> office.byPassword("alice", "guess"))
-            .hasMessageContaining("is wrong");
+            .hasMessageContaining("wrong user name or password");
       }
 
       assertThatThrownBy(() -> office.byPassword("alice", RIGHT))
@@ -226,7 +226,7 @@ final class LoginKeysTest {
       long begun = System.nanoTime();
 
       assertThatThrownBy(() -> office.byPassword("alice", "guess"))
-          .hasMessageContaining("is wrong");
+          .hasMessageContaining("wrong user name or password");
 
       assertThat(Duration.ofNanos(System.nanoTime() - begun)).isGreaterThan(Duration.ofMillis(300));
     }
@@ -241,7 +241,7 @@ final class LoginKeysTest {
     try (TestOffice office = open("", Duration.ZERO, List.of(broken, LoginKeysTest::check))) {
       assertThat(TestOffice.name(office.byPassword("alice", RIGHT))).isEqualTo("user.alice");
       assertThatThrownBy(() -> office.byPassword("alice", "guess"))
-          .hasMessageContaining("cannot check logins now");
+          .hasMessageContaining("cannot verify logins");
     }
   }
 
@@ -261,10 +261,10 @@ final class LoginKeysTest {
                 .map(w -> w.equals("K") ? PUBLIC : w)
                 .toArray(String[]::new);
         assertThatThrownBy(() -> office.askDesk(Optional.empty(), said))
-            .hasMessageContaining("takes logins alone");
+            .hasMessageContaining("only accepts logins");
       }
       assertThatThrownBy(() -> office.byToken("t"))
-          .hasMessage("this cluster takes no token for a login");
+          .hasMessage("this cluster does not accept a token for logins");
     }
   }
 }

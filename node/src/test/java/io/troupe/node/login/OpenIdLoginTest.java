@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Timeout(120)
 final class OpenIdLoginTest {
-  private static final String CANNOT = "cannot check logins now";
+  private static final String CANNOT = "cannot verify logins";
   private static final Duration PAUSE = Duration.ofSeconds(10);
 
   private final TestProvider provider = new TestProvider();
@@ -63,15 +63,16 @@ final class OpenIdLoginTest {
 
   @Test
   void refusesClaimsThatDoNotFit() throws Exception {
-    refuses(sign(alice().expirationTime(in(-120)), provider.key), "has expired at");
-    refuses(sign(alice().expirationTime(null), provider.key), "does not say when it expires");
+    refuses(sign(alice().expirationTime(in(-120)), provider.key), "expired at");
+    refuses(sign(alice().expirationTime(null), provider.key), "has no expiration time");
     refuses(sign(alice().notBeforeTime(in(600)), provider.key), "is not valid before");
     refuses(
-        sign(alice().issuer(provider.issuer + "2"), provider.key), "is not of " + provider.issuer);
+        sign(alice().issuer(provider.issuer + "2"), provider.key),
+        "was not issued by " + provider.issuer);
     refuses(sign(alice().audience("other"), provider.key), "is not for the audience troupe");
     refuses(sign(alice().audience(List.of()), provider.key), "is not for the audience troupe");
     refuses(sign(alice().subject(null), provider.key), "has no claim sub");
-    refuses(provider.token("alice\nevent=forged"), "no name that a user can have");
+    refuses(provider.token("alice\nevent=forged"), "does not contain a valid user name");
   }
 
   @Test
@@ -81,15 +82,15 @@ final class OpenIdLoginTest {
     JWSHeader.Builder logout =
         new JWSHeader.Builder(JWSAlgorithm.ES256).type(new JOSEObjectType("logout+jwt"));
 
-    refuses(new PlainJWT(alice().build()).serialize(), "is no signed JWT");
-    refuses("", "is no signed JWT");
-    refuses("bnVsbA.bnVsbA.bnVsbA", "is no signed JWT");
+    refuses(new PlainJWT(alice().build()).serialize(), "is not a signed JWT");
+    refuses("", "is not a signed JWT");
+    refuses("bnVsbA.bnVsbA.bnVsbA", "is not a signed JWT");
     refuses(
         sign(
             alice(),
             new JWSHeader.Builder(JWSAlgorithm.HS256),
             new MACSigner(provider.key.toPublicKey().getEncoded())),
-        "neither with RSA nor");
+        "not signed with RSA or ECDSA");
     refuses(sign(alice(), own), "is not signed by a key of");
     refuses(
         sign(

@@ -98,9 +98,7 @@ final class PluginsTest {
   void aJarThatLacksItsClassesIsToldInALine() throws IOException {
     writeJar(services());
 
-    refuses(
-        "authentication = own, plugins = \"%s\"".formatted(dir),
-        "cannot load a plug-in for logins");
+    refuses("authentication = own, plugins = \"%s\"".formatted(dir), "cannot load a login plug-in");
   }
 
   @Test
@@ -110,25 +108,23 @@ final class PluginsTest {
     assertThat(LoginSettings.of(TestOffice.config("")).isOn()).isFalse();
     refuses(
         "authentication = kerberos",
-        "no plug-in is called 'kerberos'; there are certificate, ldap, openid");
-    refuses("mapping = nis", "there are ldap, system");
-    refuses("plugins = \"%s/none\"".formatted(dir), "is no directory");
-    refuses("authentication = ldap", "troupe.login.ldap.url has to be set");
+        "no plug-in is named 'kerberos'; available: certificate, ldap, openid");
+    refuses("mapping = nis", "available: ldap, system");
+    refuses("plugins = \"%s/none\"".formatted(dir), "is not a directory");
+    refuses("authentication = ldap", "troupe.login.ldap.url must be set");
     refuses(ldap + "\"ldap://ldap.invalid\"", "must be ldaps://HOST");
     refuses(ldap + "\"ldap://127.0.0.1.invalid\"", "must be ldaps://HOST");
-    refuses(ldap + "\"ldap://localhost ldap://ldap.invalid\"", "is no URL");
-    refuses(ldap + "\"ldap://[::1]/dc=org\"", "ends with host and port");
+    refuses(ldap + "\"ldap://localhost ldap://ldap.invalid\"", "is not a URL");
+    refuses(ldap + "\"ldap://[::1]/dc=org\"", "must end after the host and port");
     refuses(ldap + "\"ldap://localhost\", ldap.base = org", "base must be a name");
-    refuses(
-        ldap + "\"ldap://localhost\", ldap.search-as = \"cn=x\"", "password-file has to be set");
+    refuses(ldap + "\"ldap://localhost\", ldap.search-as = \"cn=x\"", "password-file must be set");
     refuses(
         "authentication = openid, openid.issuer = \"http://id.invalid\"", "must be https://HOST");
     refuses(
-        "authentication = openid, openid.issuer = \"https://id.invalid\"",
-        "audience has to be set");
+        "authentication = openid, openid.issuer = \"https://id.invalid\"", "audience must be set");
     refuses(
         "authentication = certificate, certificate.authorities = \"%s/none\"".formatted(dir),
-        "cannot read the authorities");
+        "cannot read the CA certificates");
     for (String wrong : List.of("lowest-uid = 0", "lifetime = 31d", "port = 65536")) {
       assertThatThrownBy(() -> Part.LOGIN.check(TestOffice.config(wrong)))
           .hasMessageStartingWith("troupe.login." + wrong.split(" ", -1)[0] + " must be");

@@ -214,14 +214,14 @@ final class DataDirectoryTest {
 
     Files.move(mine.resolve("objects"), dir.resolve("aside"));
     Files.move(other.resolve("objects"), mine.resolve("objects"));
-    assertThat(refusal(mine)).contains(mine.resolve("objects") + " is of node");
+    assertThat(refusal(mine)).contains(mine.resolve("objects") + " belongs to node");
     Files.move(mine.resolve("objects"), other.resolve("objects"));
     Files.move(dir.resolve("aside"), mine.resolve("objects"));
     start(mine, true, "");
 
     Files.move(mine.resolve("lsm"), dir.resolve("aside"));
     Files.move(other.resolve("lsm"), mine.resolve("lsm"));
-    assertThat(refusal(mine)).contains(mine.resolve("lsm") + " is of node");
+    assertThat(refusal(mine)).contains(mine.resolve("lsm") + " belongs to node");
   }
 
   /** It would be read by an index that was written for what came after it. */
@@ -233,7 +233,7 @@ final class DataDirectoryTest {
     delete(dir.resolve("objects"));
     Files.move(dir.resolve("aside"), dir.resolve("objects"));
 
-    assertThat(refusal(dir)).contains("is not the one that");
+    assertThat(refusal(dir)).contains("does not match the index");
   }
 
   /** As every version up to 1ef71b5 left it. */
@@ -301,10 +301,10 @@ final class DataDirectoryTest {
     start(dir, true, "");
     Files.delete(dir.resolve("node.id"));
     Files.delete(dir.resolve("lsm/owner"));
-    assertThat(refusal(dir)).contains("node.id beside it is missing");
+    assertThat(refusal(dir)).contains("node.id is missing");
 
     delete(dir.resolve("lsm"));
-    assertThat(refusal(dir)).contains(dir.resolve("objects") + " has the content of files");
+    assertThat(refusal(dir)).contains(dir.resolve("objects") + " contains file data");
   }
 
   @Test
@@ -327,7 +327,8 @@ final class DataDirectoryTest {
   @Test
   void saysWhyADirectoryAboveItCannotBeMade() {
     assertThatThrownBy(() -> DataDirectory.open(Path.of("/proc/troupe/data")))
-        .hasMessage("cannot use the data directory /proc/troupe/data: /proc/troupe cannot be made");
+        .hasMessage(
+            "cannot use the data directory /proc/troupe/data: /proc/troupe cannot be created");
   }
 
   @ParameterizedTest
@@ -340,7 +341,7 @@ final class DataDirectoryTest {
     assertThatThrownBy(() -> DataDirectory.open(dir, true, ""))
         .isInstanceOf(IOException.class)
         .hasMessageContaining(dir.toString())
-        .hasMessageMatching(".*(is of format|has to hold a number).*");
+        .hasMessageMatching(".*(has format|must contain a number).*");
 
     assertThat(contentOf(dir)).isEqualTo(before);
   }

@@ -171,7 +171,7 @@ final class EnrolmentTest {
         new NodeOptions(Set.of(Role.DIR), dir, List.of(), config, Optional.of(token));
 
     assertThatThrownBy(() -> new Enrolment(invited, dir, node).key())
-        .hasMessageContaining("of another cluster");
+        .hasMessageContaining("a different cluster");
   }
 
   @Test
@@ -182,6 +182,6 @@ final class EnrolmentTest {
     first(Map.of(KeyFile.KEY, file.toString())).key();
 
     assertThat(first(Map.of()).mode()).isEqualTo(Mode.TLS);
-    assertThatThrownBy(() -> first(Map.of()).key()).hasMessageContaining("the --key that it had");
+    assertThatThrownBy(() -> first(Map.of()).key()).hasMessageContaining("its previous --key");
   }
 }

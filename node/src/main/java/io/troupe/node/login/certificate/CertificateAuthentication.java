@@ -51,8 +51,7 @@ public final class CertificateAuthentication implements Authentication {
           .checkClientTrusted(
               chain.toArray(X509Certificate[]::new), own.getPublicKey().getAlgorithm());
     } catch (CertificateException e) {
-      return new Verdict.Refused(
-          "the certificate is not one for clients, by an authority that this cluster believes");
+      return new Verdict.Refused("the certificate is not a client certificate from a trusted CA");
     }
     if (issuers.revoked().stream().anyMatch(list -> chain.stream().anyMatch(list::isRevoked))) {
       return new Verdict.Refused("the certificate was revoked");
@@ -61,7 +60,7 @@ public final class CertificateAuthentication implements Authentication {
     return names.size() == 1
         ? new Verdict.Proven(names.getFirst())
         : new Verdict.Refused(
-            "the certificate has to have one common name, and has " + names.size());
+            "the certificate must have exactly one common name, but has " + names.size());
   }
 
   private static List<String> commonNames(X509Certificate certificate) {

@@ -24,10 +24,10 @@ public final class LdapAuthentication implements Authentication {
   private static Verdict check(LdapServer server, Proof.Password said) throws IOException {
     Optional<LdapEntry> entry = server.user(said.user(), "*");
     if (entry.isEmpty()) {
-      return new Verdict.Refused("LDAP knows no such user");
+      return new Verdict.Refused("no such user in LDAP");
     }
     return server.binds(entry.get(), said.password())
         ? new Verdict.Proven(said.user())
-        : new Verdict.Refused("LDAP does not take that password for " + entry.get().dn());
+        : new Verdict.Refused("LDAP rejected the password for " + entry.get().dn());
   }
 }

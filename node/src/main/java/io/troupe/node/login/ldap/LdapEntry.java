@@ -29,7 +29,7 @@ record LdapEntry(String dn, Map<String, List<String>> attributes) {
     try {
       return Integer.parseUnsignedInt(String.join(" ", values(attribute)));
     } catch (NumberFormatException e) {
-      throw new IOException(dn + " shows no " + attribute + " of 32 bits", e);
+      throw new IOException(dn + " has no valid 32-bit " + attribute, e);
     }
   }
 }

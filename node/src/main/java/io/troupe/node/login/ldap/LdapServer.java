@@ -51,7 +51,7 @@ final class LdapServer {
     url = Servers.address(key + "url", LoginSettings.required(config, "ldap.url"), "ldap");
     if (url.getPath().length() > 1 || url.getQuery() != null) {
       throw new IllegalArgumentException(
-          key + "url ends with host and port; " + key + "base says where to search");
+          key + "url must end after the host and port; set the search base with " + key + "base");
     }
     try {
       base = new LdapName(LoginSettings.required(config, "ldap.base"));
@@ -175,6 +175,7 @@ final class LdapServer {
   private IOException failure(NamingException e) {
     Throwable cause = e.getRootCause();
     return new IOException(
-        "cannot ask %s: %s".formatted(url, cause == null ? e.getExplanation() : cause), e);
+        "LDAP request to %s failed: %s".formatted(url, cause == null ? e.getExplanation() : cause),
+        e);
   }
 }

@@ -65,7 +65,7 @@ final class ProviderKeys {
         failure = Optional.empty();
       } catch (IOException | ParseException | RuntimeException e) {
         // Whatever the parser throws: the former keys must not pass for fresh ones.
-        failure = Optional.of("cannot get the keys of " + issuer + ": " + e.getMessage());
+        failure = Optional.of("cannot fetch the signing keys of " + issuer + ": " + e.getMessage());
       }
     }
     if (failure.isPresent()) {
@@ -83,11 +83,11 @@ final class ProviderKeys {
     String path = issuer.toString().replaceFirst("/$", "") + "/.well-known/openid-configuration";
     Map<String, Object> about = JSONObjectUtils.parse(get(URI.create(path)));
     if (!issuer.toString().equals(about.get("issuer"))) {
-      throw new IOException("it calls itself " + about.get("issuer"));
+      throw new IOException("its discovery document names the issuer " + about.get("issuer"));
     }
     URI where = Servers.address("its jwks_uri", String.valueOf(about.get("jwks_uri")), "http");
     if (issuer.getScheme().equals("https") && !where.getScheme().equals("https")) {
-      throw new IOException("its jwks_uri is without TLS");
+      throw new IOException("its jwks_uri does not use TLS");
     }
     return JWKSet.parse(get(where));
   }
@@ -104,13 +104,13 @@ final class ProviderKeys {
                   BodyHandlers.limiting(BodyHandlers.ofString(), MOST_BYTES))
               .get(LIMIT_SECONDS, TimeUnit.SECONDS);
       if (answer.statusCode() != OK) {
-        throw new IOException(uri + " answers " + answer.statusCode());
+        throw new IOException(uri + " returned HTTP status " + answer.statusCode());
       }
       return answer.body();
     } catch (ExecutionException e) {
       throw new IOException(uri + ": " + e.getCause(), e);
     } catch (TimeoutException e) {
-      throw new IOException(uri + " has not answered within " + LIMIT_SECONDS + " s", e);
+      throw new IOException(uri + " did not answer within " + LIMIT_SECONDS + " s", e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new InterruptedIOException("interrupted");

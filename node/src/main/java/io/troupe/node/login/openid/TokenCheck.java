@@ -48,7 +48,7 @@ record TokenCheck(String issuer, String audience, String claim, ProviderKeys key
       claims = signed.getJWTClaimsSet();
     } catch (ParseException | RuntimeException e) {
       // The parser fails on JSON's null with the latter, and its messages may quote the token.
-      return refused("is no signed JWT");
+      return refused("is not a signed JWT");
     }
     return check(signed, claims, now);
   }
@@ -57,14 +57,14 @@ record TokenCheck(String issuer, String audience, String claim, ProviderKeys key
     JWSAlgorithm algorithm = token.getHeader().getAlgorithm();
     if (!JWSAlgorithm.Family.RSA.contains(algorithm)
         && !JWSAlgorithm.Family.EC.contains(algorithm)) {
-      return refused("is signed neither with RSA nor with ECDSA");
+      return refused("is not signed with RSA or ECDSA");
     }
     JOSEObjectType type = token.getHeader().getType();
     if (type != null && !TYPES.matcher(type.getType()).matches()) {
       return refused("is neither an ID token nor an access token");
     }
     if (!issuer.equals(claims.getIssuer())) {
-      return refused("is not of " + issuer);
+      return refused("was not issued by " + issuer);
     }
     if (keys.fitting(token.getHeader(), now).stream().noneMatch(key -> hasSigned(key, token))) {
       return refused("is not signed by a key of " + issuer);
@@ -90,8 +90,7 @@ record TokenCheck(String issuer, String audience, String claim, ProviderKeys key
     }
     Optional<Instant> until = Optional.ofNullable(claims.getExpirationTime()).map(Date::toInstant);
     if (until.isEmpty() || now.minus(SKEW).isAfter(until.get())) {
-      return refused(
-          until.map(end -> "has expired at " + end).orElse("does not say when it expires"));
+      return refused(until.map(end -> "expired at " + end).orElse("has no expiration time"));
     }
     Optional<Instant> from = Optional.ofNullable(claims.getNotBeforeTime()).map(Date::toInstant);
     if (from.filter(now.plus(SKEW)::isBefore).isPresent()) {

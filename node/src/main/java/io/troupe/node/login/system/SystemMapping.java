@@ -46,7 +46,7 @@ public final class SystemMapping implements UserMapping {
           new UserIds(
               Integer.parseUnsignedInt(entry[2]), Integer.parseUnsignedInt(entry[3]), further));
     } catch (NumberFormatException e) {
-      throw new IOException("getent and id tell no numbers for " + user, e);
+      throw new IOException("getent or id returned no numeric ids for " + user, e);
     }
   }
 
@@ -60,13 +60,13 @@ public final class SystemMapping implements UserMapping {
       int code = process.waitFor();
       if (code != 0 && code != NOT_FOUND) {
         throw new IOException(
-            "%s has failed with %d, or taken more than %d s"
+            "%s failed with exit status %d, or took more than %d s"
                 .formatted(command[0], code, LIMIT_SECONDS));
       }
       return code == 0 ? Optional.of(said) : Optional.empty();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
-      throw new InterruptedIOException("interrupted while " + command[0] + " ran");
+      throw new InterruptedIOException("interrupted while waiting for " + command[0]);
     }
   }
 }

@@ -9,19 +9,21 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 
-/** {@code troupe give-up NODE}. */
+/** {@code troupe decommission NODE}. */
 @Command(
-    name = "give-up",
+    name = "decommission",
     description =
-        "Say that an offline node is lost for good. Files of which it had the only copy fail with"
-            + " EIO; of others new copies are made at once, and nobody waits any more for it to"
-            + " delete some.",
+        "Declare an offline node permanently lost. Files whose only replica was on it"
+            + " fail with EIO. Other files get new replicas immediately, and deletions no"
+            + " longer wait for the node.",
     mixinStandardHelpOptions = true)
-final class GiveUpCommand implements Callable<Integer> {
+sealed class DecommissionCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
-  @Parameters(paramLabel = "NODE", description = "uuid, its beginning, or address")
+  @Parameters(
+      paramLabel = "NODE",
+      description = "the node's UUID, a prefix of the UUID, or its address")
   private String name = "";
 
   @Override
@@ -30,8 +32,21 @@ final class GiveUpCommand implements Callable<Integer> {
         Outside.connectAdmin(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
       NodeId node = PartitionName.lost(troupe.await(troupe.admin().status()), name);
       troupe.ask(() -> troupe.admin().giveUpNode(node));
-      System.out.println("node " + node + " is given up");
+      System.out.println("node " + node + " is " + outcome());
     }
     return 0;
+  }
+
+  String outcome() {
+    return "decommissioned";
+  }
+
+  /** The name and the output of release 0.2, for existing scripts. */
+  @Command(name = "give-up", hidden = true)
+  static final class GiveUp extends DecommissionCommand {
+    @Override
+    String outcome() {
+      return "given up";
+    }
   }
 }
