@@ -41,6 +41,7 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
   private final ClusterSim cluster;
   private final SimEvents events;
   private final SimLink link;
+  private final NameOrderCheck nameOrder = new NameOrderCheck();
   private boolean isAlive = true;
   private boolean isConnected = true;
 
@@ -126,6 +127,9 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
     CompletableFuture<Result<T>> answer = answerWithin(VOLUME_TIMEOUT, Errno.EAGAIN);
     VolumeCommand.Asked asked = (VolumeCommand.Asked) command.apply(replyTo(answer));
     // A connection duplicates nothing, and changes rely on that: a failure is not remembered.
+    if (cluster.scenario.faults().isEmpty() && cluster.scenario.isNetworkReliable()) {
+      nameOrder.sends(asked);
+    }
     send(
         !(asked instanceof VolumeCommand.Once),
         () -> {
@@ -195,6 +199,12 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
               .ifPresent(
                   o -> o.transfer(request, payload, new TransferAnswer(request, memory, atOsd)));
         });
-    return answer;
+    return answer.thenApply(
+        result -> {
+          if (!isRead && result instanceof Result.Ok<Transfer>) {
+            nameOrder.acknowledged(request.file().inode());
+          }
+          return result;
+        });
   }
 }

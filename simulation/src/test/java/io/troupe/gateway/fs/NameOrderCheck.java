@@ -1,0 +1,37 @@
+package io.troupe.gateway.fs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.volume.VolumeCommand;
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * Checks that a client sends the name and size of a new file only after an OSD has acknowledged
+ * data of it. Programs could see a violation only after a fault that releases the product from its
+ * other promises, so this watches the messages of runs without faults.
+ */
+final class NameOrderCheck {
+  private final Set<Long> acknowledged = new HashSet<>();
+
+  void acknowledged(long inode) {
+    acknowledged.add(inode);
+  }
+
+  void sends(VolumeCommand command) {
+    if (command instanceof VolumeCommand.Once(var attempt, VolumeCommand.HandOver batch)) {
+      Set<Long> created = new HashSet<>();
+      for (Deferred change : batch.changes()) {
+        if (change instanceof Deferred.Make made) {
+          created.add(made.inode());
+        } else if (change instanceof Deferred.ReportSize report
+            && report.sizeBytes() > 0
+            && report.truncateEpoch() == 0
+            && created.contains(report.inode())) {
+          assertThat(acknowledged).as("files with data on an OSD").contains(report.inode());
+        }
+      }
+    }
+  }
+}
