@@ -131,6 +131,7 @@ final class ExtentWriter {
     extent.isUnpublished = shared.leases().isUnpublished(open.file().inode());
     JournalEntry entry = copy.entry();
     entry.setRequest(osd, request(extent, xlocs));
+    entry.setHolder(shared.leases().holderId());
     entry.setTerm(term);
     entry.setOrder(extent.sequence, extent.sizeBeforeBytes);
     recordLatest(extent);

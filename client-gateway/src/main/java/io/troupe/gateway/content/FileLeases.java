@@ -6,6 +6,9 @@ package io.troupe.gateway.content;
  * answered a recall. Thread-safe; implementations call no code of this package.
  */
 public interface FileLeases {
+  /** The id by which the MRCs know this client. */
+  long holderId();
+
   /** The current tenure with the file's partition, a positive number. */
   long tenure(long inode);
 

@@ -69,8 +69,17 @@ public final class WriteRecovery {
     }
   }
 
-  /** A term of the dead process, which the MRC has just confirmed until that time. */
-  public record DeadTerm(long number, long endNanos) {}
+  /**
+   * A term of the dead process, which the MRC has just confirmed until that time.
+   *
+   * @param recallsAll a restarted Volume waits for the process, so the term continues its last one
+   */
+  public record DeadTerm(long holder, long number, boolean recallsAll, long endNanos) {
+    private boolean protects(JournalEntry entry) {
+      return entry.holder() == holder
+          && (entry.term() == number || (recallsAll && entry.term() != 0));
+    }
+  }
 
   private final VolumeId volume;
   private final WriteBack writeBack;
@@ -100,6 +109,11 @@ public final class WriteRecovery {
   /** The files whose entries no open file has taken over yet. */
   public synchronized List<Long> inodes() {
     return List.copyOf(files.keySet());
+  }
+
+  /** Whether there are writes left that other clients miss until {@link #adopt} has sent them. */
+  public synchronized boolean hasUnsent() {
+    return files.values().stream().anyMatch(entries -> !entries.unsent().isEmpty());
   }
 
   private synchronized List<JournalEntry> unsent(long inode) {
@@ -133,7 +147,7 @@ public final class WriteRecovery {
 
   /** A request may take twice its patience. */
   private Duration patience(JournalEntry entry, Optional<DeadTerm> term) {
-    return term.filter(t -> t.number() == entry.term())
+    return term.filter(t -> t.protects(entry))
         .map(t -> Duration.ofNanos((t.endNanos() - writeBack.nanos()) / 2))
         .orElse(Duration.ZERO);
   }

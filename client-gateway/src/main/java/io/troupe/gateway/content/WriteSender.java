@@ -324,7 +324,10 @@ final class WriteSender {
   private synchronized List<Runnable> step() {
     List<Runnable> effects = new ArrayList<>();
     if (!buffer.isEmpty() && !shared.hasEnded()) {
-      isSuspended |= hasLostLease();
+      if (hasLostLease()) {
+        isSuspended = true;
+        buffer.revokeTerms();
+      }
       sendQueued(effects);
       if (isSuspended
           && !isVerifying

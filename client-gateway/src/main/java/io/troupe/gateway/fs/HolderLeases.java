@@ -9,6 +9,11 @@ import java.util.function.BooleanSupplier;
 record HolderLeases(Holder holder, Backlogs backlogs, BooleanSupplier takesDelegations)
     implements FileLeases {
   @Override
+  public long holderId() {
+    return holder.id();
+  }
+
+  @Override
   public long tenure(long inode) {
     return holder.tenure(inode);
   }

@@ -1,5 +1,6 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.delegation.Term;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
@@ -95,19 +96,29 @@ record TakeOver(
         .thenCompose(sent -> recoverBacklogs(dead));
   }
 
-  /** Asks once for the term of the dead process. The lowest number leaves its session as it is. */
+  /** Asks for the term of the dead process; empty if no MRC answers. */
   private CompletionStage<Optional<WriteRecovery.DeadTerm>> renewTerm(
       OptionalLong dead, int partition) {
     if (dead.isEmpty() || cluster.view().protocol() < Protocol.DELEGATIONS) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
+    return mrc.whileUnanswered(() -> askForTerm(dead.getAsLong(), partition))
+        .thenApply(
+            answer ->
+                answer instanceof Result.Ok<WriteRecovery.DeadTerm>(WriteRecovery.DeadTerm term)
+                    ? Optional.of(term)
+                    : Optional.empty());
+  }
+
+  /** The lowest question number leaves the session of the holder as it is. */
+  private CompletionStage<Result<WriteRecovery.DeadTerm>> askForTerm(long dead, int partition) {
     long beginNanos = timer.nanos() - TERM_MARGIN.toNanos();
     CompletionStage<Result<Term>> renewed =
         cluster.askVolume(
             new PartitionId(volume, partition),
             r ->
                 new VolumeCommand.RenewTerm(
-                    dead.getAsLong(),
+                    dead,
                     Long.MIN_VALUE,
                     opener.atMrc().session(),
                     0,
@@ -117,11 +128,13 @@ record TakeOver(
                     r));
     return renewed.thenApply(
         answer ->
-            answer instanceof Result.Ok<Term>(Term term)
-                ? Optional.of(
+            answer.map(
+                term ->
                     new WriteRecovery.DeadTerm(
-                        term.number(), beginNanos + TimeUnit.MILLISECONDS.toNanos(term.millis())))
-                : Optional.empty());
+                        dead,
+                        term.number(),
+                        term.recalls().stream().anyMatch(r -> r.cause() == Recall.Cause.ALL),
+                        beginNanos + TimeUnit.MILLISECONDS.toNanos(term.millis()))));
   }
 
   /** Hands over the backlogs of dead processes. Without them this mount would show stale data. */

@@ -24,8 +24,8 @@ import java.util.UUID;
  *   | state | length | inode | object | offset in object | truncate epoch | view | flags |
  *   40    56         64            72           80                88            96     104
  *   | OSD | sequence | size before | size after | time (unix, ns) | incarnation | rank | first rank |
- *   112
- *   | term |
+ *   112    120
+ *   | term | holder |
  * </pre>
  *
  * The process may die between any two stores. So the state is stored after the fields that it makes
@@ -51,6 +51,7 @@ public final class JournalEntry {
   private static final long RANK = 96;
   private static final long FIRST_RANK = 104;
   private static final long TERM = 112;
+  private static final long HOLDER = 120;
 
   /** The entry stands for zeros and has no data. */
   private static final int PUNCH = 1;
@@ -245,6 +246,15 @@ public final class JournalEntry {
    */
   public void setTerm(long number) {
     LONG.setRelease(record, TERM, number);
+  }
+
+  /** Records the mount that has the term. */
+  public void setHolder(long id) {
+    record.set(JAVA_LONG, HOLDER, id);
+  }
+
+  public long holder() {
+    return record.get(JAVA_LONG, HOLDER);
   }
 
   public long term() {

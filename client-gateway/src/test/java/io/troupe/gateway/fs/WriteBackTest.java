@@ -87,6 +87,11 @@ final class WriteBackTest {
     boolean isClaimed;
 
     @Override
+    public long holderId() {
+      return 1;
+    }
+
+    @Override
     public long tenure(long inode) {
       return tenure;
     }

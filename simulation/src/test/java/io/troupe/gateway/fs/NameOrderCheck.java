@@ -3,6 +3,7 @@ package io.troupe.gateway.fs;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.HashSet;
 import java.util.Set;
@@ -20,7 +21,8 @@ final class NameOrderCheck {
   }
 
   void sends(VolumeCommand command) {
-    if (command instanceof VolumeCommand.Once(var attempt, VolumeCommand.HandOver batch)) {
+    if (command instanceof VolumeCommand.Once(Attempt attempt, VolumeCommand.Repeatable asked)
+        && asked instanceof VolumeCommand.HandOver batch) {
       Set<Long> created = new HashSet<>();
       for (Deferred change : batch.changes()) {
         if (change instanceof Deferred.Make made) {

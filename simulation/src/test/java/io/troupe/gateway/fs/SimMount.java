@@ -342,6 +342,13 @@ final class SimMount implements OuterCache {
     server.ports.disconnect();
     Client next = new Client();
     successor = next;
+    next.ports.beforeEndTerm =
+        () -> {
+          // Writes that missed an OSD during the take-over are sent as after an eviction.
+          if (next.succession().recovery().hasUnsent()) {
+            cluster.promises.givenUp(this);
+          }
+        };
     var unused =
         next.succession()
             .takeOverAsync(server.succession().identity(), List.copyOf(handles.values()), Map.of())

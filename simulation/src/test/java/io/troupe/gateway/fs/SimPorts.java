@@ -42,6 +42,10 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
   private final SimEvents events;
   private final SimLink link;
   private final NameOrderCheck nameOrder = new NameOrderCheck();
+
+  /** Runs when the process asks the MRC to end a term. */
+  Runnable beforeEndTerm = () -> {};
+
   private boolean isAlive = true;
   private boolean isConnected = true;
 
@@ -129,6 +133,9 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
     // A connection duplicates nothing, and changes rely on that: a failure is not remembered.
     if (cluster.scenario.faults().isEmpty() && cluster.scenario.isNetworkReliable()) {
       nameOrder.sends(asked);
+    }
+    if (asked instanceof VolumeCommand.EndTerm) {
+      beforeEndTerm.run();
     }
     send(
         !(asked instanceof VolumeCommand.Once),
