@@ -142,6 +142,11 @@ final class FlushCore {
   synchronized List<FlushStep> flush(Flushing how, Consumer<Result<Done>> answer) {
     if (turns.size() > 1 && turns.getLast() instanceof Turn.Flush last && last.serves(how)) {
       last.waiting().add(answer);
+      if (how == Flushing.CLOSE && last.how() == Flushing.DATASYNC) {
+        // An fdatasync may skip the report that a close waits for. An fsync does the work of both.
+        turns.removeLast();
+        turns.add(new Turn.Flush(Flushing.FSYNC, last.waiting()));
+      }
       return List.of();
     }
     if (!turns.isEmpty() && !rules.keep(Rules.Rule.FLUSH_IN_TURN)) {

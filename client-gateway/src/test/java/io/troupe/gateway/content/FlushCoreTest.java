@@ -237,6 +237,23 @@ final class FlushCoreTest {
   }
 
   @Test
+  void aCloseThatJoinsAnFdatasyncStillWaitsForTheReport() {
+    syncAsSoleWriter(100);
+    grow(50);
+    flush("running", Flushing.DATASYNC);
+    flush("queued", Flushing.DATASYNC);
+    flush("close", Flushing.CLOSE);
+
+    List<FlushStep> next = core.synced(OSD, Result.ok(new Synced(5, 1)));
+    carryOut(next);
+
+    assertThat(answers).containsExactly("first", "running");
+    assertThat(next).hasAtLeastOneElementOfType(FlushStep.Report.class);
+    carryOut(core.reported(told(100)));
+    assertThat(answers).containsExactly("first", "running", "queued", "close");
+  }
+
+  @Test
   void anFdatasyncCoversOtherClientsAfterARecall() {
     syncAsSoleWriter(100);
     aloneSince = 2;
