@@ -67,7 +67,7 @@ record Screening(Lookout lookout) {
   CompletionStage<Result<VolumeCommand>> screen(VolumeCommand command) {
     return switch (command) {
       case VolumeCommand.Once c -> once(c.attempt(), c.command());
-      case VolumeCommand.Change _, VolumeCommand.Durable _ ->
+      case VolumeCommand.Change _, VolumeCommand.Durable _, VolumeCommand.HandOver _ ->
           Steps.failed(Errno.EINVAL, "a guest names its changes");
       case VolumeCommand.Held c ->
           Steps.then(read(c.read()), read -> Steps.ok(new VolumeCommand.Held(c.holder(), read)));
@@ -77,8 +77,6 @@ record Screening(Lookout lookout) {
       case VolumeCommand.Claim c when grant().isLimited() -> batches().screen(c);
       case VolumeCommand.Reserve c when grant().isLimited() -> batches().screen(c);
       case VolumeCommand.Allow c when grant().isLimited() -> batches().screen(c);
-      case VolumeCommand.HandOver c when grant().isLimited() ->
-          Steps.failed(Errno.EINVAL, "a guest names its changes");
       case VolumeCommand.Watch c ->
           seesAll()
               ? Steps.ok(c)

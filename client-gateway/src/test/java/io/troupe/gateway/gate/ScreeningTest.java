@@ -252,6 +252,19 @@ final class ScreeningTest {
     assertThat(outcome(screened(batch))).as("outside of an attempt").isEqualTo("EINVAL");
   }
 
+  /** Only an attempt carries the key's name to the audit log. */
+  @Test
+  void aKeyWithoutLimitsCannotSendDeferredChangesOutsideOfAnAttempt() {
+    Bearer guest = Bearer.guest("pc", new Grant(true, Optional.empty(), Optional.empty(), false));
+    Lookout limited = screening.lookout();
+    Screening unlimited =
+        new Screening(new Lookout(guest, VOLUME, limited.facts(), limited.ways()));
+    List<Deferred> changes = List.of(new Deferred.Unlink(FileTime.EPOCH, ROOT, NAME, 9));
+    VolumeCommand batch = new VolumeCommand.HandOver(7, 1, changes, List.of(), nobody(), nobody());
+
+    assertThat(outcome(unlimited.screen(batch).toCompletableFuture().join())).isEqualTo("EINVAL");
+  }
+
   @Test
   void allowancesAreOnlyForAccountsThatTheKeyCanFill() {
     put(2, ROOT, FileType.DIRECTORY.bits() | 0755, OWN, OWN, 0);
