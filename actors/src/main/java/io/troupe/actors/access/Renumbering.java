@@ -113,6 +113,6 @@ public record Renumbering(IdMap uids, IdMap gids, int otherGroup) {
 
   private FileDescription out(FileDescription d) {
     return new FileDescription(
-        out(d.attributes()), d.xlocs(), d.pendingCut(), d.newFileReplicas(), d.hasOneOpener());
+        out(d.attributes()), d.xlocs(), d.pendingCut(), d.newFileReplicas(), d.hasNoOtherOpener());
   }
 }

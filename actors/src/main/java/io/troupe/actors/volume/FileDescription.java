@@ -12,15 +12,15 @@ import java.util.Optional;
  * @param pendingCut where the OSDs have to cut, as long as some may still hold what lies behind
  * @param newFileReplicas of a directory: on how many OSDs files are kept that are made in it; 0: as
  *     the volume has it
- * @param hasOneOpener exactly one session has the file open; set only in the answer to a holder's
- *     {@link VolumeCommand.Describe}
+ * @param hasNoOtherOpener no client except the asking one has the file open; set only in the answer
+ *     to a holder's {@link VolumeCommand.Describe}
  */
 public record FileDescription(
     Attributes attributes,
     Optional<XLocSet> xlocs,
     Optional<PendingCut> pendingCut,
     @Added int newFileReplicas,
-    @Added boolean hasOneOpener) {
+    @Added boolean hasNoOtherOpener) {
   /** Without information on opens. */
   public FileDescription(
       Attributes attributes,
@@ -36,8 +36,8 @@ public record FileDescription(
     this(attributes, xlocs, pendingCut, 0);
   }
 
-  public FileDescription withOneOpener(boolean isOne) {
-    return new FileDescription(attributes, xlocs, pendingCut, newFileReplicas, isOne);
+  public FileDescription withNoOtherOpener(boolean hasNone) {
+    return new FileDescription(attributes, xlocs, pendingCut, newFileReplicas, hasNone);
   }
 
   public boolean truncatePending() {

@@ -275,7 +275,7 @@ final class HeldCache {
       case FileDescription d -> {
         seen(partition, stamp, d.attributes());
         held.inode(d.attributes().inode())
-            .filter(file -> d.hasOneOpener() && file.aloneSince != 0 && file.aloneSince < stamp)
+            .filter(file -> d.hasNoOtherOpener() && file.aloneSince != 0 && file.aloneSince < stamp)
             .ifPresent(file -> file.isExclusive = true);
       }
       case DirectoryPage page when command instanceof VolumeCommand.ReadDirectory c -> {

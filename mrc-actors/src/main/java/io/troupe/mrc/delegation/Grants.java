@@ -109,6 +109,11 @@ public final class Grants {
     return holder != null && holder.session.isEmpty();
   }
 
+  /** The session of a holder that has renewed its term with this Volume. */
+  public Optional<ActorRef<SessionEvent>> session(long id) {
+    return Optional.ofNullable(holders.get(id)).flatMap(holder -> holder.session);
+  }
+
   public boolean hasTerm(long id) {
     return holders.containsKey(id);
   }

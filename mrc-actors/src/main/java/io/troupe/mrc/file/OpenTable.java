@@ -66,10 +66,6 @@ public final class OpenTable {
     opens.remove(session);
   }
 
-  public boolean hasOneSession() {
-    return opens.size() == 1;
-  }
-
   public boolean isEmpty() {
     return opens.isEmpty();
   }

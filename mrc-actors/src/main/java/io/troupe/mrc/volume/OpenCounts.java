@@ -77,11 +77,6 @@ final class OpenCounts {
     return files.containsKey(inode);
   }
 
-  boolean hasOneSession(long inode) {
-    OpenTable table = files.get(inode);
-    return table != null && table.hasOneSession();
-  }
-
   /** Nobody has the file open but that session, if any. */
   boolean isOnlyOf(long inode, Optional<ActorRef<SessionEvent>> session) {
     OpenTable table = files.get(inode);

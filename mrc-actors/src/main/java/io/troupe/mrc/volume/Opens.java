@@ -205,22 +205,19 @@ final class Opens implements Batches.Openers {
    */
   long writtenBytes(VolumeCommand.BeginTruncate c) {
     long inode = c.inode();
-    if (!grace.isOver()
-        || entityMayKnow(inode)
-        || creating.contains(inode)
-        || !openCounts.isOnlyOf(inode, c.session())) {
+    if (!hasNoOtherOpener(inode, c.session())) {
       return Long.MAX_VALUE;
     }
     truncating.add(inode);
     return c.session().isPresent() ? c.writtenBytes() : 0;
   }
 
-  /** Whether it is certain that exactly one session has the file open. */
-  boolean hasOneOpener(long inode) {
+  /** Whether it is certain that no session has the file open except that one, if any. */
+  boolean hasNoOtherOpener(long inode, Optional<ActorRef<SessionEvent>> session) {
     return grace.isOver()
         && !entityMayKnow(inode)
         && !creating.contains(inode)
-        && openCounts.hasOneSession(inode);
+        && openCounts.isOnlyOf(inode, session);
   }
 
   // ---- creates that open what they create

@@ -365,11 +365,8 @@ final class ServedPartition {
       if (read instanceof VolumeCommand.Lookup c) {
         neighbours.lookup(c, asked);
       } else if (read instanceof VolumeCommand.Describe c && reader != 0) {
-        c.replyTo()
-            .tell(
-                namespace
-                    .describe(c.inode())
-                    .map(d -> d.withOneOpener(opens.hasOneOpener(c.inode()))));
+        boolean isAlone = opens.hasNoOtherOpener(c.inode(), delegating.grants().session(reader));
+        c.replyTo().tell(namespace.describe(c.inode()).map(d -> d.withNoOtherOpener(isAlone)));
       } else {
         Reads.answer(read, namespace);
       }

@@ -4,6 +4,7 @@ import static io.troupe.mrc.volume.Asking.ROOT;
 import static io.troupe.mrc.volume.Asking.failed;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.delegation.Term;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Who has which file open, and what becomes of one that has lost its last name. */
 final class OpensTest {
   private static final int MAX_OPENS = 3;
+  private static final long HOLDER = 7;
   private static final VolumeSettings SETTINGS =
       ServedVolume.settings(80, MAX_OPENS, MetadataDurability.ALWAYS);
   private static final Result<Done> DONE = Result.ok(Done.DONE);
@@ -88,6 +90,28 @@ final class OpensTest {
     volume.<Done>refused(Errno.EAGAIN, r -> new VolumeCommand.ReleaseOrphan(a, r));
     clients.goesWithTheCloseOf(a, session);
     volume.around().file.expectNoMessage(Duration.ZERO);
+  }
+
+  @Test
+  void aHolderLearnsWhetherAnotherClientHasTheFileOpen() {
+    TestProbe<SessionEvent> own = node.probe();
+    TestProbe<SessionEvent> other = node.probe();
+    volume.passGrace();
+    long a = clients.created("a", other);
+    volume.<Term>done(
+        r ->
+            new VolumeCommand.RenewTerm(HOLDER, 1, own.ref(), 100, List.of(), List.of(), false, r));
+    assertThat(describedToHolder(a).hasNoOtherOpener()).isFalse();
+
+    clients.open(a, own);
+    assertThat(describedToHolder(a).hasNoOtherOpener()).isFalse();
+
+    clients.close(a, other);
+    assertThat(describedToHolder(a).hasNoOtherOpener()).isTrue();
+  }
+
+  private FileDescription describedToHolder(long inode) {
+    return volume.done(r -> new VolumeCommand.Held(HOLDER, new VolumeCommand.Describe(inode, r)));
   }
 
   @Test
