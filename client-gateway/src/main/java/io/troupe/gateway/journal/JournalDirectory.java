@@ -23,8 +23,11 @@ import org.slf4j.LoggerFactory;
 /**
  * A local directory with one journal file for each mount, locked by the mount's process. Other
  * users may share the directory, so only files of this user are opened.
+ *
+ * @param reservedBytes a journal stops growing when its file system has only this much left
  */
-public record JournalDirectory(Path directory, VolumeId volume) implements JournalStore {
+public record JournalDirectory(Path directory, VolumeId volume, long reservedBytes)
+    implements JournalStore {
   private static final Logger LOG = LoggerFactory.getLogger(JournalDirectory.class);
 
   /** Marks this process's files: closing any descriptor of a file releases its POSIX locks. */
@@ -36,6 +39,16 @@ public record JournalDirectory(Path directory, VolumeId volume) implements Journ
 
   private static final String PREFIX = "troupe-writes-";
 
+  /**
+   * Both ends of an object stream. Aeron's term buffers are sparse files in the same directory, and
+   * a store into one raises SIGBUS once the file system is full.
+   */
+  private static final long RESERVED_BYTES = 192L << 20;
+
+  public JournalDirectory(Path directory, VolumeId volume) {
+    this(directory, volume, RESERVED_BYTES);
+  }
+
   @Override
   public Optional<JournalFile> create(long holder) {
     Path path = directory.resolve(PREFIX + volume + PROCESS + Long.toHexString(holder));
@@ -46,7 +59,7 @@ public record JournalDirectory(Path directory, VolumeId volume) implements Journ
       RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw");
       try {
         var unused = file.getChannel().lock();
-        return Optional.of(MappedJournalFile.create(path, file));
+        return Optional.of(MappedJournalFile.create(path, file, reservedBytes));
       } catch (IOException e) {
         file.close();
         Files.deleteIfExists(path);

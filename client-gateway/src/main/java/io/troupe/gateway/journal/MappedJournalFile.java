@@ -38,22 +38,27 @@ final class MappedJournalFile implements JournalFile {
   private final RandomAccessFile file;
   private final MemorySegment mapping;
   private final int maxSlabs;
+  private final long reservedBytes;
   private int slabs;
+  private boolean hasWarned;
 
-  private MappedJournalFile(Path path, RandomAccessFile file, int slabs, int maxSlabs)
+  private MappedJournalFile(
+      Path path, RandomAccessFile file, int slabs, int maxSlabs, long reservedBytes)
       throws IOException {
     this.path = path;
     this.file = file;
     this.slabs = slabs;
     this.maxSlabs = maxSlabs;
+    this.reservedBytes = reservedBytes;
     this.mapping =
         file.getChannel()
             .map(FileChannel.MapMode.READ_WRITE, 0, offsetOf(maxSlabs), Arena.ofAuto());
   }
 
   /** Initializes an empty file that the caller has locked. */
-  static MappedJournalFile create(Path path, RandomAccessFile file) throws IOException {
-    MappedJournalFile created = new MappedJournalFile(path, file, 0, MAX_SLABS);
+  static MappedJournalFile create(Path path, RandomAccessFile file, long reservedBytes)
+      throws IOException {
+    MappedJournalFile created = new MappedJournalFile(path, file, 0, MAX_SLABS, reservedBytes);
     file.setLength(HEADER_BYTES); // mapping has extended the file with a hole
     file.writeLong(FORMAT);
     file.writeLong(Boot.ID);
@@ -78,7 +83,7 @@ final class MappedJournalFile implements JournalFile {
           path);
       slabs = 0;
     }
-    return Optional.of(new MappedJournalFile(path, file, slabs, slabs));
+    return Optional.of(new MappedJournalFile(path, file, slabs, slabs, 0));
   }
 
   private static long offsetOf(int slab) {
@@ -100,6 +105,10 @@ final class MappedJournalFile implements JournalFile {
     if (slabs == maxSlabs) {
       return Optional.empty();
     }
+    if (path.toFile().getUsableSpace() - WriteJournal.SLAB_BYTES < reservedBytes) {
+      warnOnce("its file system has less than " + (reservedBytes >> 20) + " MiB free");
+      return Optional.empty();
+    }
     byte[] zeros = new byte[WriteJournal.TABLE_BYTES];
     try {
       file.seek(offsetOf(slabs));
@@ -107,11 +116,21 @@ final class MappedJournalFile implements JournalFile {
         file.write(zeros);
       }
     } catch (IOException e) {
-      LOG.warn("file={} event=journal-cannot-grow cause=\"{}\"", path, e.toString());
+      warnOnce(e.toString());
       truncate();
       return Optional.empty();
     }
     return Optional.of(slab(slabs++));
+  }
+
+  private void warnOnce(String cause) {
+    if (!hasWarned) {
+      hasWarned = true;
+      LOG.warn(
+          "file={} event=journal-cannot-grow cause=\"{}\" effect=\"writes wait for their OSDs\"",
+          path,
+          cause);
+    }
   }
 
   @Override

@@ -146,6 +146,17 @@ final class WriteJournalTest {
   }
 
   @Test
+  void doesNotGrowIntoTheReservedSpaceOfItsFileSystem() throws IOException {
+    long all = Files.getFileStore(directory).getTotalSpace();
+    JournalFile file = new JournalDirectory(directory, VOLUME, all).create(8).orElseThrow();
+    WriteJournal squeezed = new WriteJournal(file, 12 * MIB);
+
+    assertThat(squeezed.allocate(1)).isEmpty();
+    assertThat(journal.allocate(1)).isPresent();
+    squeezed.close();
+  }
+
+  @Test
   void growsToItsLimitAndShrinksWhenIdle() throws IOException {
     List<JournalEntry> entries = Stream.generate(() -> buffered(MIB)).limit(12).toList();
     assertThat(journal.allocate(1)).isEmpty();
