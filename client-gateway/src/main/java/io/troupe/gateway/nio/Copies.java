@@ -175,6 +175,7 @@ final class Copies {
     Tree tree = from.fileSystem().tree();
     Walk.Found f = tree.existing(from, false);
     Walk.Found t = tree.find(to, false);
+    from.fileSystem().settle(f.there().orElseThrow().inode());
     InodeFileSystem fs = tree.inodes();
     return Failures.await(fs.rename(f.directory(), f.name(), t.directory(), t.name(), mode));
   }

@@ -15,6 +15,7 @@ import java.nio.file.NotDirectoryException;
 import java.nio.file.NotLinkException;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
+import java.util.function.LongConsumer;
 
 /** What can be done with the names of a volume, by paths. */
 final class Tree {
@@ -24,7 +25,11 @@ final class Tree {
   private final InodeFileSystem fs;
   private final Access access;
 
-  Tree(InodeFileSystem fs, Access access) {
+  /** Waits for the writes to an inode that streams and channels have in flight. */
+  private final LongConsumer awaitWrites;
+
+  Tree(InodeFileSystem fs, Access access, LongConsumer awaitWrites) {
+    this.awaitWrites = awaitWrites;
     this.fs = fs;
     this.access = access;
   }
@@ -167,6 +172,9 @@ final class Tree {
               access.caller().uid(),
               (mode.read() ? Rights.READ : 0) | (mode.write() ? Rights.WRITE : 0)),
           path);
+      if (mode.truncate()) {
+        awaitWrites.accept(a.inode());
+      }
       return fs.open(a.inode(), mode.truncate());
     }
     if (!mode.create() && !mode.createNew()) {
@@ -184,6 +192,8 @@ final class Tree {
   // ---- attributes
 
   void change(TroupePath path, boolean follow, AttributeChange change) throws IOException {
-    Failures.value(fs.setAttributes(attributes(path, follow).inode(), change), path);
+    long inode = attributes(path, follow).inode();
+    awaitWrites.accept(inode);
+    Failures.value(fs.setAttributes(inode, change), path);
   }
 }

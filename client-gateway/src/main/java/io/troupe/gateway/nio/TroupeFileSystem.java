@@ -47,7 +47,7 @@ final class TroupeFileSystem extends FileSystem {
       Closeable resources) {
     this.provider = provider;
     this.location = location;
-    this.tree = new Tree(fs, access);
+    this.tree = new Tree(fs, access, this::settle);
     this.locks = new Locks(fs);
     this.resources = resources;
   }

@@ -5,6 +5,7 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.DELETE_ON_CLOSE;
 import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -36,14 +37,19 @@ import java.nio.file.NotDirectoryException;
 import java.nio.file.NotLinkException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.nio.file.attribute.UserDefinedFileAttributeView;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -89,6 +95,60 @@ final class TroupeFileSystemTest {
       }
 
       assertThat(Arrays.mismatch(Files.readAllBytes(file), expected)).isEqualTo(-1);
+    }
+  }
+
+  @Test
+  void aTruncatingOpenWaitsForPipelinedWrites() throws Exception {
+    assertWaitsForPipelinedWrite(
+        file -> {
+          Files.newByteChannel(file, WRITE, TRUNCATE_EXISTING).close();
+          return file;
+        });
+  }
+
+  @Test
+  void settingTheModificationTimeWaitsForPipelinedWrites() throws Exception {
+    assertWaitsForPipelinedWrite(file -> Files.setLastModifiedTime(file, FileTime.fromMillis(1)));
+  }
+
+  @Test
+  void aMoveWaitsForPipelinedWrites() throws Exception {
+    assertWaitsForPipelinedWrite(file -> Files.move(file, file.resolveSibling("complete")));
+  }
+
+  private interface PathCall {
+    Path call(Path file) throws IOException;
+  }
+
+  /** All requests but the one write run inline, so the caller can wait for nothing else. */
+  private static void assertWaitsForPipelinedWrite(PathCall call) throws Exception {
+    AtomicBoolean holdsNext = new AtomicBoolean();
+    List<Runnable> held = new ArrayList<>();
+    Executor executor =
+        request -> {
+          if (holdsNext.getAndSet(false)) {
+            held.add(request);
+          } else {
+            request.run();
+          }
+        };
+    try (TroupeFileSystem volume = InMemory.open(MemoryFileSystem.on(executor), 022);
+        FileChannel channel = FileChannel.open(volume.getPath("/large"), CREATE, WRITE)) {
+      channel.write(ByteBuffer.allocate(4 << 20));
+      holdsNext.set(true);
+      channel.write(ByteBuffer.allocate(1));
+      FutureTask<Path> task = new FutureTask<>(() -> call.call(volume.getPath("/large")));
+
+      Thread caller = Thread.ofPlatform().start(task);
+      while (!task.isDone() && caller.getState() != Thread.State.WAITING) {
+        Thread.onSpinWait();
+      }
+      boolean hasOvertaken = task.isDone();
+      held.forEach(Runnable::run);
+
+      assertThat(task.get()).isNotNull();
+      assertThat(hasOvertaken).isFalse();
     }
   }
 
