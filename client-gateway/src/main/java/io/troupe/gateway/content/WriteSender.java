@@ -155,7 +155,7 @@ final class WriteSender {
     CompletableFuture<Result<Done>> done = new CompletableFuture<>();
     synchronized (this) {
       long sequence = shared.keeps(reason.rule) ? buffer.lastOverlapping(from, to) : 0;
-      if (sequence == 0) {
+      if (sequence == 0 || (reason == Drain.PUBLISH && !isMetadataAhead())) {
         return CompletableFuture.completedFuture(OK);
       }
       if (reason != Drain.BACKGROUND && sequence == buffer.lastSequence()) {
@@ -165,6 +165,14 @@ final class WriteSender {
     }
     pump();
     return done;
+  }
+
+  /**
+   * Whether the backlog may have a name or a size whose data is buffered. Other size reports stop
+   * at the buffered writes, so an unreachable OSD need not hold the whole backlog up for them.
+   */
+  private boolean isMetadataAhead() {
+    return earlySizeBytes > 0 || !isOldestPublished();
   }
 
   /** Sends the newest extent without waiting for a write that would join it. */

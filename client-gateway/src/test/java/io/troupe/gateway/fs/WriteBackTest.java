@@ -310,6 +310,19 @@ final class WriteBackTest {
   }
 
   @Test
+  void theBacklogWaitsForBufferedWritesOnlyIfItHasTheirSize() {
+    leases.isClaimed = true;
+    refusal = Optional.of(Errno.EBUSY);
+    assertThat(write(0, 100, 1)).isCompleted();
+    await(flush.of(open, Flushing.REPORT));
+    assertThat(open.drain(Drain.PUBLISH)).isCompletedWithValue(OK);
+
+    await(flush.close(open));
+
+    assertThat(open.drain(Drain.PUBLISH)).isNotDone();
+  }
+
+  @Test
   void aSmallWriteCarriesTheSyncOfItsFsync() {
     syncsWrites = true;
     assertThat(write(0, 100, 1)).isCompleted();
