@@ -89,16 +89,19 @@ final class Delegating implements Grants.Port {
       c.replyTo().tell(Result.ok(term));
       return;
     }
+    // Synced: after a power loss, the next Volume recalls only from the holders on record.
     changes.accept(
         QueuedChange.<Done>reclaiming(
-            n -> n.addHolder(c.holder()),
-            noted -> {
-              if (noted instanceof Result.Ok<Done> && !grants.noted(c.holder(), term.number())) {
-                c.refuse(Errno.EAGAIN, "the term has ended before it began");
-              } else {
-                c.replyTo().tell(noted.map(done -> term));
-              }
-            }));
+                n -> n.addHolder(c.holder()),
+                noted -> {
+                  if (noted instanceof Result.Ok<Done>
+                      && !grants.noted(c.holder(), term.number())) {
+                    c.refuse(Errno.EAGAIN, "the term has ended before it began");
+                  } else {
+                    c.replyTo().tell(noted.map(done -> term));
+                  }
+                })
+            .synced());
   }
 
   /**
