@@ -21,6 +21,7 @@ public final class SimEvents extends Clock implements Timer {
 
   private record Due(long nanos, long number, Runnable action) {}
 
+  public final long seed;
   public final SplittableRandom random;
   private final Queue<Due> due =
       new PriorityQueue<>(Comparator.comparingLong(Due::nanos).thenComparingLong(Due::number));
@@ -28,6 +29,7 @@ public final class SimEvents extends Clock implements Timer {
   private long nanos;
 
   public SimEvents(long seed) {
+    this.seed = seed;
     random = new SplittableRandom(seed);
   }
 

@@ -15,9 +15,14 @@ import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Amount;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.volume.SimMrc;
+import io.troupe.mrc.volume.SimRefs;
 import io.troupe.osd.replica.SimOsd;
 import io.troupe.osd.store.SimSet;
 import io.troupe.simulation.SimEvents;
@@ -81,17 +86,12 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
   private int errors;
   private int fsyncs;
 
-  /**
-   * Makes one.
-   *
-   * @param coversTakeOver see {@link Promises}
-   */
-  ClusterSim(long seed, SafetyRules rules, boolean coversTakeOver) throws IOException {
+  ClusterSim(long seed, SafetyRules rules) throws IOException {
     this.events = new SimEvents(seed);
     this.rules = rules;
     this.scenario = Scenario.draw(events);
-    this.promises =
-        new Promises(events, coversTakeOver && scenario.unsyncedMemoryBytes() >= 1 << 20);
+    // Only a journal that has room tells the next process of a mount which writes are unsynced.
+    this.promises = new Promises(events, scenario.unsyncedMemoryBytes() >= 1 << 20);
     this.mrcLink = new SimLink(events);
     Random disks = new Random(events.random.nextLong());
     for (int i = 0; i < Scenario.OSDS; i++) {
@@ -99,7 +99,9 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
       osds.add(new SimOsd(osdIds.getLast(), this, disks, rules.disabled()));
     }
     StripingPolicy striping = new StripingPolicy(OBJECT_BYTES, scenario.stripeWidth());
-    VolumePolicy policy = new VolumePolicy(striping, 0755, 0, 0).with(scenario.durability());
+    VolumePolicy policy =
+        new VolumePolicy(
+            striping, 0755, 0, 0, Optional.of(scenario.durability()), 1, scenario.features());
     this.view = viewOf(policy);
     this.mrc = new SimMrc(events, policy, (i, copies) -> place(i, striping), rules.ofMrc(), this);
     this.sharedFiles = List.of(mrc.prepareFile("shared-0"), mrc.prepareFile("shared-1"));
@@ -140,6 +142,11 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
       repairNetwork();
     }
     mrc.start();
+    if (scenario.features().contains(VolumeFeature.QUOTAS)) {
+      // Never reached: writers need vouchers, but EDQUOT is an error.
+      Amount limit = new Amount(1L << 40, 1 << 20);
+      mrc.ask(new VolumeCommand.SetQuota(Account.VOLUME, limit, SimRefs.to(Result::orThrow)));
+    }
     mounts.forEach(workload::start);
     events.runUntil(workload::isDone, LIMIT);
     faults.stop();
@@ -193,6 +200,9 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
   /** A message has arrived at the machine of an OSD. */
   void deliver(OsdId osd, FileId file, ReplicaCommand command) {
     events.trace("    OSD", osd, file.inode(), command);
+    if (command instanceof ReplicaCommand.Sync sync && sync.soon()) {
+      promises.content(file.inode()).leftToOsd();
+    }
     runningOsd(osd).ifPresent(o -> o.tell(file, command));
   }
 

@@ -1,5 +1,6 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.osd.replica.SimOsd;
 import io.troupe.simulation.SimEvents;
@@ -15,16 +16,23 @@ final class Faults {
   /** Longer than a delegation's term, and shorter than a session's time-out. */
   private static final int MAX_OUTAGE_MILLIS = 6_000;
 
+  /** Longer than the time-outs of calls. Only servers are away for so long. */
+  private static final int LONG_OUTAGE_MILLIS = 90_000;
+
   /** What can go wrong. */
   enum Kind {
     KILL_MOUNT,
     MOUNT_LOSES_POWER,
     CUT_OFF_MOUNT,
+    /** Its process stands still, as under SIGSTOP or heavy swapping. */
+    PAUSE_MOUNT,
     STALL_KERNEL,
     KILL_OSD,
     OSD_LOSES_POWER,
     /** An orderly restart, idle replicas that stop, or the loss of a member of a set. */
     DISTURB_OSD,
+    /** A disk fails once, is full, or hangs for a while. */
+    DISK_FAULT,
     KILL_MRC,
     MRC_LOSES_POWER
   }
@@ -34,6 +42,7 @@ final class Faults {
   private final Promises promises;
   private int count;
   private boolean areOver;
+  private boolean isRepaired;
 
   Faults(ClusterSim cluster) {
     this.cluster = cluster;
@@ -54,6 +63,7 @@ final class Faults {
 
   void stop() {
     areOver = true;
+    cluster.osds.forEach(Faults::repair);
   }
 
   private void strike() {
@@ -82,13 +92,27 @@ final class Faults {
         promises.mountIsAway();
         mount.link.cutUntil(within(MAX_OUTAGE_MILLIS));
       }
+      case PAUSE_MOUNT -> {
+        promises.mountIsAway();
+        mount.pauseUntil(within(MAX_OUTAGE_MILLIS));
+      }
+      case DISK_FAULT -> failDisk(cluster.osds.get(osd), serverOutage(outage));
       case STALL_KERNEL -> mount.stallKernelUntil(within(MAX_OUTAGE_MILLIS));
-      case KILL_OSD -> cluster.crashOsd(osd, SimOsd::kill, within(outage));
-      case OSD_LOSES_POWER -> cluster.crashOsd(osd, SimOsd::losePower, within(outage));
+      case KILL_OSD -> cluster.crashOsd(osd, SimOsd::kill, within(serverOutage(outage)));
+      case OSD_LOSES_POWER ->
+          cluster.crashOsd(osd, SimOsd::losePower, within(serverOutage(outage)));
       case DISTURB_OSD -> disturb(cluster.osds.get(osd));
-      case KILL_MRC -> crashMrc(false, outage);
-      case MRC_LOSES_POWER -> crashMrc(true, outage);
+      case KILL_MRC -> crashMrc(false, serverOutage(outage));
+      case MRC_LOSES_POWER -> crashMrc(true, serverOutage(outage));
     }
+  }
+
+  private int serverOutage(int usualMillis) {
+    if (!events.oneIn(25)) {
+      return usualMillis;
+    }
+    promises.writesMayFail();
+    return LONG_OUTAGE_MILLIS;
   }
 
   private long within(int millis) {
@@ -99,7 +123,9 @@ final class Faults {
     if (mount.kind == SimMount.Kind.CLOSE_TO_OPEN) {
       losePower(mount, outage); // a Java client has no successor
     } else if (cluster.workload.isMounted(mount)) {
-      promises.processDied(mount);
+      boolean isOnlyFault =
+          cluster.scenario.isNetworkReliable() && cluster.scenario.faults().size() == 1;
+      promises.processDied(mount, !isOnlyFault);
       mount.kill(outage);
     }
   }
@@ -120,6 +146,27 @@ final class Faults {
     }
   }
 
+  private void failDisk(SimOsd osd, int outage) {
+    promises.writesMayFail();
+    switch (events.random.nextInt(3)) {
+      case 0 -> osd.failSoon();
+      case 1 -> osd.fill();
+      default -> osd.standStill(true);
+    }
+    events.within(outage, () -> repair(osd));
+  }
+
+  private static void repair(SimOsd osd) {
+    osd.heal();
+    osd.standStill(false);
+  }
+
+  /** Whether the faults so far explain that a call has failed with this error. */
+  boolean explain(Errno errno) {
+    boolean mayBeFull = cluster.scenario.faults().contains(Kind.DISK_FAULT);
+    return count > 0 && !isRepaired && (errno == Errno.EIO || (errno == Errno.ENOSPC && mayBeFull));
+  }
+
   private void crashMrc(boolean losesPower, int outage) {
     if (!losesPower) {
       cluster.mrc.kill();
@@ -137,8 +184,9 @@ final class Faults {
         });
   }
 
-  /** All machines lose power at the same instant. */
+  /** All machines lose power at the same instant. After their restart no call may fail. */
   void blackout() {
+    isRepaired = true;
     events.trace("FAULT blackout");
     cluster.mounts.forEach(mount -> losePower(mount, 1));
     for (int osd = 0; osd < Scenario.OSDS; osd++) {

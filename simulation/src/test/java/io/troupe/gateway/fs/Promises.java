@@ -32,6 +32,7 @@ final class Promises {
   private final List<Ledger> metadata = new ArrayList<>();
   private boolean hasBeenAway;
   private boolean mayLoseOpens;
+  private boolean mayWritesFail;
 
   /** A file that is created once, under a name of its own, and never removed. */
   record SmallFile(Name name, long inode, Ledger existence, Ledger.Change creation) {}
@@ -134,12 +135,32 @@ final class Promises {
     all().forEach(ledger -> ledger.orphan(mount.number, c -> true));
   }
 
-  void processDied(SimMount mount) {
+  /**
+   * The process of a mount has died, and another will take over.
+   *
+   * @param mayMissTerm the successor tries once to send the buffered writes before other clients
+   *     may proceed, and that attempt may fail
+   */
+  void processDied(SimMount mount, boolean mayMissTerm) {
     mountIsAway();
     for (Ledger content : contents.values()) {
       content.orphan(
-          mount.number, c -> (!coversTakeOver && c.succeeded) || c.closedAt != Long.MAX_VALUE);
+          mount.number,
+          c -> (!coversTakeOver && c.succeeded) || c.isLeftToOsd || c.closedAt != Long.MAX_VALUE);
+      if (mayMissTerm) {
+        content.lostBy(mount.number);
+      }
     }
+  }
+
+  /** A disk refuses writes, or a server stays away: buffered writes may fail from now on. */
+  void writesMayFail() {
+    mayWritesFail = true;
+    osdLostData();
+  }
+
+  boolean mayWritesFail() {
+    return mayWritesFail;
   }
 
   void mountIsAway() {

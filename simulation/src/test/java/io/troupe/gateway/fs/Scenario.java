@@ -1,10 +1,11 @@
 package io.troupe.gateway.fs;
 
 import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.simulation.SimEvents;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
+import java.util.Set;
 
 /**
  * What one seed of a {@link ClusterSim} tries. Each seed draws only some kinds of work and of
@@ -13,17 +14,23 @@ import java.util.List;
  * @param stripeWidth OSDs of a file
  * @param sets so many of the OSDs are replica sets of three
  * @param unsyncedMemoryBytes that each client has for copies of unsynced writes
+ * @param defersAtOnce mounts defer from their first change on, not only after several in a row
  * @param isContended all mounts are busy; otherwise the first one is, and holds files alone
+ * @param holdsLittle the MRC grants few delegations, and recalls some to make room
+ * @param truncates programs truncate files and punch holes
  * @param callsPerFault the mean number of calls between two faults
  */
 record Scenario(
     MetadataDurability durability,
+    Set<VolumeFeature> features,
     int stripeWidth,
     int sets,
     long unsyncedMemoryBytes,
     List<SimMount.Kind> mounts,
+    boolean defersAtOnce,
     boolean isContended,
     boolean isNetworkReliable,
+    boolean holdsLittle,
     boolean truncates,
     List<Workload.Task> tasks,
     List<Faults.Kind> faults,
@@ -31,26 +38,59 @@ record Scenario(
   static final int OSDS = 3;
 
   static Scenario draw(SimEvents events) {
+    return Focus.of(events.seed).narrow(drawFreely(events));
+  }
+
+  private static Scenario drawFreely(SimEvents events) {
     List<SimMount.Kind> mounts = new ArrayList<>(List.of(SimMount.Kind.DEFERRING));
     for (int others = 1 + events.random.nextInt(2); others > 0; others--) {
       mounts.add(events.oneOf(List.of(SimMount.Kind.values())));
     }
-    List<Workload.Task> tasks = some(events, Workload.Task.values());
+    List<Workload.Task> tasks = some(events, 40, Workload.Task.values());
     return new Scenario(
         events.oneIn(5) ? MetadataDurability.ALWAYS : MetadataDurability.INTERVAL,
+        Set.copyOf(some(events, 20, VolumeFeature.QUOTAS, VolumeFeature.AUDIT)),
         1 + events.random.nextInt(OSDS),
         events.oneIn(5) ? 1 + events.random.nextInt(OSDS) : 0,
         events.oneIn(4) ? events.random.nextInt(2) * (32 << 10) : 1 << 20,
         mounts,
+        !events.oneIn(3),
         events.oneIn(3),
         events.oneIn(2),
+        events.oneIn(4),
         events.oneIn(2),
         tasks.isEmpty() ? List.of(Workload.Task.SHARED_FILE) : tasks,
-        some(events, Faults.Kind.values()),
+        some(events, 30, Faults.Kind.values()),
         events.oneIn(2) ? 15 : 50);
   }
 
-  private static <T> List<T> some(SimEvents events, T[] all) {
-    return Arrays.stream(all).filter(any -> events.random.nextInt(5) < 2).toList();
+  @SafeVarargs
+  private static <T> List<T> some(SimEvents events, int percent, T... all) {
+    List<T> some = new ArrayList<>();
+    for (T one : all) {
+      if (events.random.nextInt(100) < percent) {
+        some.add(one);
+      }
+    }
+    return some;
+  }
+
+  /** The same cluster with one kind of work and frequent faults of the given kinds. */
+  Scenario focusedOn(Workload.Task task, List<Faults.Kind> kinds, boolean hasSets) {
+    return new Scenario(
+        MetadataDurability.INTERVAL,
+        Set.of(),
+        stripeWidth,
+        hasSets ? OSDS : 0,
+        unsyncedMemoryBytes,
+        mounts,
+        defersAtOnce,
+        isContended,
+        false,
+        holdsLittle,
+        truncates,
+        List.of(task),
+        kinds,
+        10);
   }
 }

@@ -123,6 +123,9 @@ final class SimMount implements OuterCache {
         fs.keepWritesIn(journals, true);
         fs.delegations().takeFor(SimMount.this);
       }
+      if (kind == Kind.DEFERRING && cluster.scenario.defersAtOnce()) {
+        succession().backlogs().begin(shelf, 0);
+      }
       ports.after(REPORT_INTERVAL, this::report);
     }
 
@@ -180,6 +183,10 @@ final class SimMount implements OuterCache {
 
     void send() {
       Client to = server;
+      to.ports.run(() -> handle(to));
+    }
+
+    private void handle(Client to) {
       before = noted;
       afterwards.clear();
       var unused =
@@ -311,6 +318,10 @@ final class SimMount implements OuterCache {
   }
 
   // ---- faults
+
+  void pauseUntil(long nanos) {
+    server.ports.pauseUntil(nanos);
+  }
 
   /** The kernel invalidates nothing until then. */
   void stallKernelUntil(long nanos) {

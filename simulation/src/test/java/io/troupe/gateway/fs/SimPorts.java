@@ -14,6 +14,7 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.ObjectIo;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.ports.NoCluster;
+import io.troupe.mrc.volume.SimMrc;
 import io.troupe.mrc.volume.SimRefs;
 import io.troupe.simulation.SimEvents;
 import io.troupe.simulation.SimLink;
@@ -48,6 +49,7 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
 
   private boolean isAlive = true;
   private boolean isConnected = true;
+  private long pausedUntilNanos;
 
   SimPorts(ClusterSim cluster, SimLink link) {
     this.cluster = cluster;
@@ -75,7 +77,7 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
 
   @Override
   public void after(Duration delay, Runnable action) {
-    events.after(delay, ifAlive(action));
+    events.after(delay, () -> run(action));
   }
 
   /** Runs an action within microseconds, as another thread of the process would. */
@@ -83,17 +85,22 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
     after(Duration.ofNanos(events.random.nextInt(50_000)), action);
   }
 
-  private Runnable ifAlive(Runnable action) {
-    return () -> {
-      if (isAlive) {
-        action.run();
-      }
-    };
+  void pauseUntil(long nanos) {
+    pausedUntilNanos = nanos;
+  }
+
+  /** Runs an action now, or after the pause of the process, or never if the process is dead. */
+  void run(Runnable action) {
+    if (isAlive && nanos() < pausedUntilNanos) {
+      after(Duration.ofNanos(pausedUntilNanos - nanos() + events.random.nextInt(50_000)), action);
+    } else if (isAlive) {
+      action.run();
+    }
   }
 
   /** Carries a message from a server to this process. */
   void receive(Runnable arrives) {
-    link.send(ifAlive(arrives));
+    link.send(() -> run(arrives));
   }
 
   private void send(boolean mayDuplicate, Runnable arrives) {
@@ -129,7 +136,8 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
   public <T> CompletionStage<Result<T>> askVolume(
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
     CompletableFuture<Result<T>> answer = answerWithin(VOLUME_TIMEOUT, Errno.EAGAIN);
-    VolumeCommand.Asked asked = (VolumeCommand.Asked) command.apply(replyTo(answer));
+    VolumeCommand.Asked made = (VolumeCommand.Asked) command.apply(replyTo(answer));
+    VolumeCommand.Asked asked = cluster.scenario.holdsLittle() ? SimMrc.withLittleRoom(made) : made;
     // A connection duplicates nothing, and changes rely on that: a failure is not remembered.
     if (cluster.scenario.faults().isEmpty() && cluster.scenario.isNetworkReliable()) {
       nameOrder.sends(asked);

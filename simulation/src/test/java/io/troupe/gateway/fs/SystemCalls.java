@@ -78,7 +78,7 @@ final class SystemCalls {
       events.trace(mount, what, "->", result);
       try {
         if (result instanceof Result.Failed<T> f && f.errno() == Errno.EIO) {
-          assertThat(cluster.faults.count()).as("faults that explain EIO").isPositive();
+          checkFailure(ownedFile(), false, result);
         }
         reply.accept(result);
       } catch (AssertionError e) {
@@ -91,7 +91,7 @@ final class SystemCalls {
   /** Checks that a call on a file failed for a reason that the faults so far allow. */
   private void checkFailure(long inode, boolean isOpen, Result<?> result) {
     if (result instanceof Result.Failed<?> f
-        && f.errno() != Errno.EIO
+        && !cluster.faults.explain(f.errno())
         && !(GONE.contains(f.errno()) && mayBeGone(inode, isOpen))) {
       throw new AssertionError("no fault explains this error");
     }
@@ -140,6 +140,7 @@ final class SystemCalls {
     Ledger content = promises.content(handle.inode());
     Ledger.Change change = content.write(mount.number, from, to);
     change.visibleAt = mount.kind == SimMount.Kind.CLOSE_TO_OPEN ? Long.MAX_VALUE : 0;
+    change.atRisk = promises.mayWritesFail();
     handle.writes().add(change);
     byte[] bytes = new byte[(to - from) * UNIT];
     Arrays.fill(bytes, change.value);
@@ -262,6 +263,24 @@ final class SystemCalls {
             content.ended(change, true); // after an error it may still take effect
           }
           mount.changed(inode);
+          pause.accept(then);
+        });
+  }
+
+  void punch(Handle handle, int from, int to, Runnable then) {
+    Ledger content = promises.content(handle.inode());
+    Ledger.Change change = content.punch(mount.number, from, to);
+    handle.writes().add(change);
+    // A punch ends at the size that its client knows, which may lack unreported writes.
+    boolean knowsSize = mount.kind != SimMount.Kind.CLOSE_TO_OPEN && content.isAllVisible();
+    call(
+        "punch " + handle.inode() + " " + from + "-" + to,
+        fs -> fs.punch(handle.number(), (long) from * UNIT, (long) (to - from) * UNIT, false),
+        (Result<Done> result) -> {
+          content.ended(
+              change, result instanceof Result.Ok<Done> && knowsSize && content.isAllVisible());
+          mount.changed(handle.inode());
+          reported(handle, result);
           pause.accept(then);
         });
   }

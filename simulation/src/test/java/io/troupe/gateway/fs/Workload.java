@@ -12,8 +12,8 @@ import java.util.Optional;
 /** The programs of a {@link ClusterSim}: two on each mount, which run random {@link Task}s. */
 final class Workload {
   private static final int PROGRAMS = 2;
-  private static final int CALLS_OF_A_BUSY_MOUNT = 80;
-  private static final int CALLS_OF_A_QUIET_MOUNT = 24;
+  private static final int CALLS_OF_A_BUSY_MOUNT = 64;
+  private static final int CALLS_OF_A_QUIET_MOUNT = 20;
   private static final int SMALL_FILE_UNITS = 12;
 
   /** What a program does next. */
@@ -87,7 +87,7 @@ final class Workload {
                 }));
   }
 
-  private static void readAll(SystemCalls calls, List<Long> files, Runnable then) {
+  private void readAll(SystemCalls calls, List<Long> files, Runnable then) {
     if (files.isEmpty()) {
       then.run();
     } else {
@@ -96,12 +96,13 @@ final class Workload {
     }
   }
 
-  private static void readWhole(SystemCalls calls, long inode, Runnable then) {
+  private void readWhole(SystemCalls calls, long inode, Runnable then) {
+    int units = cluster.sharedFiles.contains(inode) ? Ledger.UNITS : SMALL_FILE_UNITS;
     calls.open(
         inode,
         opened ->
             opened.ifPresentOrElse(
-                h -> calls.read(h, 0, Ledger.UNITS + 1, () -> calls.close(h, then)), then));
+                h -> calls.read(h, 0, units + 1, () -> calls.close(h, then)), then));
   }
 
   /** The programs of one machine. */
@@ -169,7 +170,11 @@ final class Workload {
       } else if (what < 10) {
         calls.fsync(handle, then);
       } else if (what == 10 && cluster.scenario.truncates()) {
-        calls.truncate(handle, events.oneIn(4) ? 0 : from, then);
+        if (events.oneIn(4)) {
+          calls.punch(handle, from, to, then);
+        } else {
+          calls.truncate(handle, events.oneIn(5) ? 0 : from, then);
+        }
       } else {
         calls.stat(handle.inode(), true, then);
       }

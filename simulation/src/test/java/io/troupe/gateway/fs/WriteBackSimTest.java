@@ -17,6 +17,6 @@ final class WriteBackSimTest {
   void detectsADisabledRule(WriteBackRule rule) {
     SafetyRules rules = new SafetyRules(rule.name());
 
-    assertThat(Seeds.anyFails(2_000, seed -> new ClusterSim(seed, rules, true).run())).isTrue();
+    assertThat(Seeds.anyFails(2_000, seed -> new ClusterSim(seed, rules).run())).isTrue();
   }
 }

@@ -108,18 +108,7 @@ final class DelegatedMount extends NoCluster implements Writes, OuterCache, NewO
     CompletableFuture<Result<T>> answer = new CompletableFuture<>();
     VolumeCommand asked =
         command.apply(SimRefs.to(result -> link.send(() -> answer.complete(result))));
-    VolumeCommand.Asked sent =
-        asked instanceof VolumeCommand.RenewTerm c // with room for few
-            ? new VolumeCommand.RenewTerm(
-                c.holder(),
-                c.number(),
-                c.session(),
-                1,
-                c.heard(),
-                c.done(),
-                c.handsOver(),
-                c.replyTo())
-            : (VolumeCommand.Asked) asked;
+    VolumeCommand.Asked sent = SimMrc.withLittleRoom((VolumeCommand.Asked) asked);
     if (sent instanceof VolumeCommand.Once(var attempt, VolumeCommand.HandOver c)
         && !attempt.again()) {
       deferred += c.changes().size();

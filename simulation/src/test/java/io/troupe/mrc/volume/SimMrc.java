@@ -144,6 +144,14 @@ public final class SimMrc {
     }
   }
 
+  /** Rewrites a renewal so that its holder gets the fewest delegations that an MRC grants. */
+  public static VolumeCommand.Asked withLittleRoom(VolumeCommand.Asked command) {
+    return command instanceof VolumeCommand.RenewTerm c
+        ? new VolumeCommand.RenewTerm(
+            c.holder(), c.number(), c.session(), 1, c.heard(), c.done(), c.handsOver(), c.replyTo())
+        : command;
+  }
+
   public boolean exists(long inode) {
     return namespace.attributes(inode) instanceof Result.Ok<?>;
   }

@@ -1,0 +1,57 @@
+package io.troupe.gateway.fs;
+
+import static io.troupe.gateway.fs.Faults.Kind.CUT_OFF_MOUNT;
+import static io.troupe.gateway.fs.Faults.Kind.DISK_FAULT;
+import static io.troupe.gateway.fs.Faults.Kind.DISTURB_OSD;
+import static io.troupe.gateway.fs.Faults.Kind.KILL_MOUNT;
+import static io.troupe.gateway.fs.Faults.Kind.KILL_MRC;
+import static io.troupe.gateway.fs.Faults.Kind.KILL_OSD;
+import static io.troupe.gateway.fs.Faults.Kind.OSD_LOSES_POWER;
+import static io.troupe.gateway.fs.Faults.Kind.PAUSE_MOUNT;
+import static io.troupe.gateway.fs.Faults.Kind.STALL_KERNEL;
+import static io.troupe.gateway.fs.Workload.Task.NAMES;
+import static io.troupe.gateway.fs.Workload.Task.OWNER;
+import static io.troupe.gateway.fs.Workload.Task.SHARED_FILE;
+import static io.troupe.gateway.fs.Workload.Task.SMALL_FILES;
+
+import java.util.List;
+
+/** Narrows the {@link Scenario} of a seed to one subject, so that its faults show in few seeds. */
+enum Focus {
+  NONE,
+  OSD_CRASHES,
+  REPLICA_SETS,
+  TAKE_OVER,
+  SILENT_WRITERS,
+  CACHED_ATTRIBUTES,
+  CONTENDED_NAMES,
+  NEW_FILES;
+
+  /** Half of the seeds have no focus. */
+  private static final int PERIOD = 2 * (values().length - 1);
+
+  static Focus of(long seed) {
+    int index = Math.floorMod(seed, PERIOD);
+    return index < values().length ? values()[index] : NONE;
+  }
+
+  /** The n-th seed with this focus. */
+  long seed(long n) {
+    return n * PERIOD + List.of(values()).indexOf(this);
+  }
+
+  Scenario narrow(Scenario s) {
+    return switch (this) {
+      case NONE -> s;
+      case OSD_CRASHES ->
+          s.focusedOn(SHARED_FILE, List.of(OSD_LOSES_POWER, KILL_OSD, DISK_FAULT), false);
+      case REPLICA_SETS -> s.focusedOn(SHARED_FILE, List.of(OSD_LOSES_POWER, DISTURB_OSD), true);
+      case TAKE_OVER -> s.focusedOn(SHARED_FILE, List.of(KILL_MOUNT, OSD_LOSES_POWER), false);
+      case SILENT_WRITERS -> s.focusedOn(SHARED_FILE, List.of(CUT_OFF_MOUNT, PAUSE_MOUNT), false);
+      case CACHED_ATTRIBUTES ->
+          s.focusedOn(OWNER, List.of(CUT_OFF_MOUNT, STALL_KERNEL, KILL_MRC), false);
+      case CONTENDED_NAMES -> s.focusedOn(NAMES, List.of(KILL_MRC, STALL_KERNEL), false);
+      case NEW_FILES -> s.focusedOn(SMALL_FILES, List.of(KILL_MOUNT, OSD_LOSES_POWER), false);
+    };
+  }
+}
