@@ -8,6 +8,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.security.Bearer;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.ObjectStreamServer;
@@ -20,6 +21,7 @@ import io.troupe.osd.move.ClusterMrcs;
 import io.troupe.osd.move.Emptying;
 import io.troupe.osd.names.DamagedFiles;
 import io.troupe.osd.persistence.ReplicaJournal;
+import io.troupe.osd.replica.BatchTask;
 import io.troupe.osd.replica.Elsewhere;
 import io.troupe.osd.replica.ObjectTask;
 import io.troupe.osd.replica.ReplicaEntity;
@@ -299,13 +301,24 @@ public final class OsdRole implements AutoCloseable {
               if (!OsdSets.isSegment(request.file()) || request.referral().isPresent()) {
                 clientRequests.increment();
               }
-              entities.tellHere(
-                  request.set() == 0 ? osd : OsdId.ofSet(request.set()),
-                  request.file(),
-                  new ObjectTask(request, payload, responder));
+              dispatch(new ObjectTask(request, payload, responder), entities, capabilities);
             });
     server = started;
     return started.endpoint();
+  }
+
+  private void dispatch(ObjectTask task, Entities entities, Capabilities capabilities) {
+    ObjectRequest request = task.request();
+    FileId file = request.file();
+    OsdId owner = request.set() == 0 ? osd : OsdId.ofSet(request.set());
+    if (request.kind() != ObjectRequest.Kind.BATCH) {
+      entities.tellHere(owner, file, task);
+    } else if (file.inode() != FileId.ROOT_INODE || OsdSets.isSegment(file)) {
+      task.answer().failed(Errno.EINVAL, "a batch must name the root inode of a volume");
+    } else {
+      Optional<Bearer> guest = task.answer().guest();
+      entities.tellHere(owner, file, new BatchTask(task, m -> capabilities.permits(guest, m)));
+    }
   }
 
   public long capacityBytes() throws IOException {

@@ -111,7 +111,12 @@ final class Admitted implements Responder {
 
   @Override
   public void read(MemorySegment bytes, long incarnation, int truncateEpoch, long rank) {
-    int expected = request.kind() == ObjectRequest.Kind.READ ? request.lengthBytes() : 0;
+    long expected =
+        switch (request.kind()) {
+          case READ -> request.lengthBytes();
+          case WRITE, PUNCH, SHOW -> 0;
+          case BATCH -> Math.min(bytes.byteSize(), request.lengthBytes());
+        };
     if (bytes.byteSize() != expected) {
       failed(Errno.EIO, "answered with " + bytes.byteSize() + " bytes of " + expected);
     } else if (isFirst()) {

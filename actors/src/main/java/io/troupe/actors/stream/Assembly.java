@@ -154,7 +154,7 @@ final class Assembly implements FragmentHandler {
   private static boolean isWork(Frame frame) {
     return switch (frame.kind()) {
       case PING, PONG -> false;
-      case HELLO, WELCOME, READ, WRITE, REWRITE, SHOW, REPLY, BYE -> true;
+      case HELLO, WELCOME, READ, WRITE, REWRITE, SHOW, BATCH, REPLY, BATCH_REPLY, BYE -> true;
     };
   }
 

@@ -199,8 +199,8 @@ final class Conversation implements Assembly.Target {
         granted(frame);
         yield Optional.empty();
       }
-      case REPLY -> reply(frame);
-      case HELLO, READ, WRITE, REWRITE, SHOW, PING, BYE -> Optional.empty();
+      case REPLY, BATCH_REPLY -> reply(frame);
+      case HELLO, READ, WRITE, REWRITE, SHOW, BATCH, PING, BYE -> Optional.empty();
     };
   }
 
@@ -229,7 +229,7 @@ final class Conversation implements Assembly.Target {
       return Optional.of(
           new Reply(frame, p, MemorySegment.ofArray(new byte[frame.payloadLength()])));
     }
-    Reply reply = new Reply(frame, p, p.isRead() ? p.memory() : MemorySegment.NULL);
+    Reply reply = new Reply(frame, p, p.destination(frame.payloadLength()));
     if (frame.payloadLength() != reply.memory().byteSize()) {
       reply.unusable("its length is another than was asked for");
       return Optional.empty();
@@ -267,7 +267,12 @@ final class Conversation implements Assembly.Target {
         pending
             .done()
             .complete(
-                Result.ok(new Transfer(pending.bytes(), frame.stamp(), frame.end(), frame.rank())));
+                Result.ok(
+                    new Transfer(
+                        pending.transferred(frame.payloadLength()),
+                        frame.stamp(),
+                        frame.end(),
+                        frame.rank())));
       } else {
         pending.fail(frame.failure(), Frame.text(memory));
       }

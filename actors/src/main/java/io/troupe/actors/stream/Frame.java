@@ -54,6 +54,10 @@ import org.agrona.MutableDirectBuffer;
  * <p>A SHOW is a WRITE whose bytes are a capability. Guests alone send one, of which no cluster
  * with an OSD of an earlier version has any.
  *
+ * <p>A BATCH and its BATCH_REPLY carry an {@link ObjectBatch}. Their {@code length} is the room
+ * that they take in the window, and bounds both payloads. A BATCH that fails as a whole gets a
+ * REPLY.
+ *
  * <p>HELLO carries the reply stream's id in {@code length}, the client in {@code correlation}, as
  * payload the channel of the reply stream and, in a second line, the OSD that it is meant for, see
  * {@link #greeting}; WELCOME and PONG the window's bytes in {@code length} and its requests in
@@ -184,7 +188,9 @@ record Frame(
     PONG,
     BYE,
     REWRITE,
-    SHOW
+    SHOW,
+    BATCH,
+    BATCH_REPLY
   }
 
   static Frame control(Kind kind, long connection, int length, int offset, MemorySegment payload) {
@@ -243,6 +249,7 @@ record Frame(
         switch (r.kind()) {
           case READ -> Kind.READ;
           case SHOW -> Kind.SHOW;
+          case BATCH -> Kind.BATCH;
           case WRITE, PUNCH -> r.rewrite().isPresent() ? Kind.REWRITE : Kind.WRITE;
         },
         r.set(),
@@ -282,7 +289,7 @@ record Frame(
   private static Frame reply(
       Frame request, int errno, long incarnation, long end, long rank, MemorySegment payload) {
     return new Frame(
-        Kind.REPLY,
+        request.kind == Kind.BATCH && errno == 0 ? Kind.BATCH_REPLY : Kind.REPLY,
         errno,
         request.correlation,
         request.connection,
@@ -338,6 +345,9 @@ record Frame(
     }
     if (kind == Kind.SHOW) {
       return ObjectRequest.Kind.SHOW;
+    }
+    if (kind == Kind.BATCH) {
+      return ObjectRequest.Kind.BATCH;
     }
     return kind == Kind.WRITE && end == PUNCHES
         ? ObjectRequest.Kind.PUNCH
@@ -522,6 +532,13 @@ record Frame(
               "reply to " + length + " bytes with a payload of " + payloadLength);
         }
       }
+      case BATCH, BATCH_REPLY -> {
+        checkRange(object, offset, length);
+        if (payloadLength > length) {
+          throw new IllegalArgumentException(
+              kind + " of " + length + " bytes with a payload of " + payloadLength);
+        }
+      }
       case HELLO -> {
         if (length < FIRST_REPLY_STREAM || payloadLength < 1 || payloadLength > MAX_GREETING) {
           throw new IllegalArgumentException(
@@ -546,8 +563,8 @@ record Frame(
     int highest =
         switch (kind) {
           case REPLY -> MAX_ERRNO;
-          case READ, WRITE, REWRITE, SHOW -> Integer.MAX_VALUE;
-          case HELLO, WELCOME, PING, PONG, BYE -> 0;
+          case READ, WRITE, REWRITE, SHOW, BATCH -> Integer.MAX_VALUE;
+          case HELLO, WELCOME, PING, PONG, BYE, BATCH_REPLY -> 0;
         };
     if (errnoOrSet < 0 || errnoOrSet > highest) {
       throw new IllegalArgumentException(kind + " with errno or set " + errnoOrSet);

@@ -146,11 +146,13 @@ final class InProcess implements OsdLink, FrameSink {
                 boolean isLostWithClient = request.request().set() == 0;
                 Result<Transfer> result =
                     Result.ok(
-                        new Transfer(p.bytes(), incarnation, end, isLostWithClient ? 0 : rank));
+                        new Transfer(
+                            p.transferred(read.byteSize()),
+                            incarnation,
+                            end,
+                            isLostWithClient ? 0 : rank));
                 try {
-                  if (p.isRead()) {
-                    p.memory().copyFrom(read);
-                  }
+                  p.destination(read.byteSize()).copyFrom(read);
                 } catch (RuntimeException e) {
                   // Its caller has closed the memory, or has it for one thread alone.
                   result =

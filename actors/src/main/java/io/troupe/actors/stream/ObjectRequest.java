@@ -42,7 +42,9 @@ public record ObjectRequest(
     /**
      * Its bytes are a {@link io.troupe.actors.access.Capability}, for what a guest asks behind it.
      */
-    SHOW
+    SHOW,
+    /** Many small reads and writes, see {@link ObjectBatch}. */
+    BATCH
   }
 
   /**

@@ -39,17 +39,27 @@ final class Pending {
     return request;
   }
 
-  boolean isRead() {
-    return request.kind() == ObjectRequest.Kind.READ;
-  }
-
   /** What goes to the OSD. */
   MemorySegment payload() {
-    return isRead() ? MemorySegment.NULL : memory;
+    return switch (request.kind()) {
+      case READ -> MemorySegment.NULL;
+      case WRITE, PUNCH, SHOW -> memory;
+      case BATCH -> ObjectBatch.payloadOf(memory);
+    };
   }
 
-  MemorySegment memory() {
-    return memory;
+  /** Where the payload of a successful reply goes. Only that of a batch varies in length. */
+  MemorySegment destination(long replyBytes) {
+    return switch (request.kind()) {
+      case READ -> memory;
+      case WRITE, PUNCH, SHOW -> MemorySegment.NULL;
+      case BATCH -> memory.asSlice(0, Math.min(replyBytes, memory.byteSize()));
+    };
+  }
+
+  /** The value for {@link Transfer#bytes}: of a batch, the length of its reply. */
+  int transferred(long replyBytes) {
+    return request.kind() == ObjectRequest.Kind.BATCH ? (int) replyBytes : bytes();
   }
 
   long patienceNanos() {

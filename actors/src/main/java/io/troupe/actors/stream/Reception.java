@@ -330,7 +330,7 @@ final class Reception {
       }
       peer.heard(clock.getAsLong());
       switch (frame.kind()) {
-        case READ, WRITE, REWRITE, SHOW -> {
+        case READ, WRITE, REWRITE, SHOW, BATCH -> {
           return admit(frame, peer);
         }
         case PING -> {
@@ -340,7 +340,7 @@ final class Reception {
           }
         }
         case BYE -> end(frame.connection(), peer);
-        case HELLO, WELCOME, REPLY, PONG ->
+        case HELLO, WELCOME, REPLY, BATCH_REPLY, PONG ->
             LOG.warn("event=unexpected-frame kind={}", frame.kind());
       }
       return Optional.empty();

@@ -13,12 +13,15 @@ package io.troupe.actors.stream;
  *     OSD takes no rewrites
  */
 public record Transfer(int bytes, long incarnation, long end, long rank) {
-  /** The {@code end} of a write that the OSD has synced on request. */
+  /** The {@code end} of a write that the OSD has synced before its reply. */
   static final long SYNCED = 1;
 
-  /** Whether the OSD has done the sync that the request asked for. Release 0.2 ignores it. */
+  /**
+   * Whether a write is on stable storage: it was part of an {@link ObjectBatch}, or it asked for a
+   * sync, which release 0.2 ignores.
+   */
   public boolean isSynced(ObjectRequest request) {
-    return request.syncs() && end == SYNCED;
+    return request.kind() == ObjectRequest.Kind.WRITE && request.append().isEmpty() && end == SYNCED;
   }
 
   /** By an OSD that takes no rewrites. */

@@ -241,7 +241,7 @@ final class FrameTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"0,0", "0,1", KIND + ",10", KIND + ",-1"})
+  @CsvSource({"0,0", "0,1", KIND + ",12", KIND + ",-1"})
   void refusesOtherVersionsAndKinds(int field, byte value) {
     UnsafeBuffer frame = encoded(write(), 0);
     frame.putByte(field, value);

@@ -70,7 +70,7 @@ final class ObjectServer implements AutoCloseable {
         Payload.stamp(part, r.object());
         answer.ok(part, INCARNATION);
       }
-      case PUNCH, SHOW ->
+      case PUNCH, SHOW, BATCH ->
           answer.failed(Errno.EOPNOTSUPP, "the streams' benchmark only reads and writes");
     }
   }

@@ -29,6 +29,7 @@ import io.troupe.gateway.backlog.BacklogDirectory;
 import io.troupe.gateway.backlog.BacklogShelf;
 import io.troupe.gateway.content.KeptMemory;
 import io.troupe.gateway.fs.VolumeFileSystem;
+import io.troupe.gateway.io.BatchingIo;
 import io.troupe.gateway.io.BoundedIo;
 import io.troupe.gateway.io.HeldCapabilities;
 import io.troupe.gateway.io.ObjectIo;
@@ -118,7 +119,11 @@ public final class TroupeClient implements AutoCloseable {
     this.relaxedMrc = Mrc.relaxed(cluster, withMrcs, durability, settings.staleness());
     this.retry =
         new Retry(timer, settings.contentTimeout(), settings.diskTimeout(), settings.isHard());
-    ObjectIo streamed = new StreamedIo(cluster, streams);
+    ObjectIo streamed =
+        new BatchingIo(
+            new StreamedIo(cluster, streams),
+            () -> cluster.view().protocol() >= Protocol.BULK_TRANSFERS,
+            timer);
     this.capabilities = new HeldCapabilities(cluster, timer);
     this.io =
         new StripedIo(

@@ -76,6 +76,11 @@ public final class Capabilities {
     return flaw.isEmpty();
   }
 
+  /** Whether a member of a batch may be served. Nothing is answered or reported. */
+  public boolean permits(Optional<Bearer> guest, ObjectRequest member) {
+    return guest.isEmpty() || flaw(guest.get(), member).isEmpty();
+  }
+
   private void refuse(Bearer guest, String why, Responder responder) {
     refused.accept(guest + " " + why);
     responder.failed(Errno.EACCES, guest + " " + why);
@@ -91,6 +96,11 @@ public final class Capabilities {
     }
     if (!isLimited) {
       return Optional.empty();
+    }
+    if (request.kind() == ObjectRequest.Kind.BATCH) { // each member is checked later
+      return guest.grant().orElseThrow().has(request.file().volume())
+          ? Optional.empty()
+          : Optional.of("has asked for another volume than that of its key");
     }
     Optional<Shown> found =
         find(

@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * further disk threads.
  */
 public final class ReplicaEntity {
-  private static final String ELSEWHERE = "the content is served by another OSD, or will be";
+  static final String ELSEWHERE = "the content is served by another OSD, or will be";
 
   /** Tells the entity to sync what it holds and stop. */
   public record Stop() implements ReplicaCommand.Local {}
@@ -217,7 +217,10 @@ public final class ReplicaEntity {
   }
 
   private Behavior<ReplicaCommand> receive(ReplicaCommand command) {
-    boolean isAsked = command instanceof ObjectTask || !(command instanceof ReplicaCommand.Local);
+    boolean isAsked =
+        command instanceof ObjectTask
+            || command instanceof BatchTask
+            || !(command instanceof ReplicaCommand.Local);
     if (isAsked && !service.serves()) {
       refuse(command, Errno.EREMCHG, ELSEWHERE);
       if (service.isOver()) {
@@ -227,6 +230,7 @@ public final class ReplicaEntity {
     }
     switch (command) {
       case ObjectTask t -> core.take(new ReplicaRequest.Transfer(t));
+      case BatchTask b -> disk.execute(new BatchExecution(objects, b, service::serves, disk)::run);
       case ReplicaCommand.Sync s -> core.take(new ReplicaRequest.Sync(s.soon(), s.replyTo()::tell));
       case ReplicaCommand.Truncate t ->
           core.take(
@@ -299,6 +303,10 @@ public final class ReplicaEntity {
 
   /** Answers with a failure whatever is to be answered. */
   public static void refuse(ReplicaCommand command, Errno why, String detail) {
+    if (command instanceof BatchTask b) {
+      refuse(b.carrier(), why, detail);
+      return;
+    }
     if (command instanceof ObjectTask t) {
       t.answer().failed(why, detail);
       return;

@@ -213,6 +213,27 @@ public final class FileObjects {
         .thenApply(deleted -> deleted.stream().map(FileId::inode).toList());
   }
 
+  /**
+   * Opens another file of the store exclusively, until it is {@linkplain #leave left}; by any
+   * thread.
+   *
+   * @return empty if that file has an owner or a commit under way
+   */
+  public Optional<FileObjects> openOther(FileId other) throws StoreFailure {
+    return store.openAlone(other);
+  }
+
+  /**
+   * Begins a {@link #sync} to stable storage of each of these files of the store. They share one
+   * force of their segments and, as far as it has room, one commit. By the thread that owns them.
+   */
+  public List<CompletableFuture<Void>> syncTogether(List<FileObjects> files) {
+    return store
+        .syncer()
+        .asOneGroup(
+            () -> files.stream().map(f -> f.sync(Durability.SYNC).toCompletableFuture()).toList());
+  }
+
   FileRecord record() {
     return record;
   }

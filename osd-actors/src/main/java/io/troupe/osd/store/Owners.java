@@ -24,7 +24,7 @@ final class Owners {
   /**
    * Somebody becomes one.
    *
-   * @throws StoreFailure EBUSY where the store is being closed, or the file deleted
+   * @throws StoreFailure EBUSY where the store is being closed, or a batch owns the file
    */
   void enter(FileId file) throws StoreFailure {
     synchronized (open) {
@@ -32,7 +32,7 @@ final class Owners {
         throw new StoreFailure(Errno.EBUSY, "the object store is being closed");
       }
       if (alone.contains(file)) {
-        throw new StoreFailure(Errno.EBUSY, "the file is being deleted");
+        throw new StoreFailure(Errno.EBUSY, "a batch is reading, writing or deleting the file");
       }
       open.merge(file, 1, Integer::sum);
     }

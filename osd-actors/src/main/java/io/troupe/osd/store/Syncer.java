@@ -18,6 +18,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -54,6 +55,7 @@ final class Syncer {
   private boolean closed;
   private List<Request> deletions = new ArrayList<>();
   private boolean deleting;
+  private boolean grouping;
 
   /**
    * @param thread one task after the other; they wait for the disk
@@ -90,7 +92,7 @@ final class Syncer {
       }
       return r.done();
     }
-    if (dirtySegments.isEmpty()) {
+    if (dirtySegments.isEmpty() && !grouping) {
       commitTogether(List.of(r), reclaims);
       return r.done();
     }
@@ -100,6 +102,22 @@ final class Syncer {
       thread.execute(this::syncWaiting);
     }
     return r.done();
+  }
+
+  /** Puts all changes that the action submits into the same group. */
+  synchronized <T> T asOneGroup(Supplier<T> submitting) {
+    boolean wasScheduled = scheduled;
+    grouping = true;
+    scheduled = true;
+    try {
+      return submitting.get();
+    } finally {
+      grouping = false;
+      scheduled = wasScheduled || !waiting.isEmpty();
+      if (scheduled && !wasScheduled) {
+        thread.execute(this::syncWaiting);
+      }
+    }
   }
 
   private synchronized void commitDeletions() {

@@ -150,6 +150,19 @@ final class CapabilitiesTest {
   }
 
   @Test
+  void eachMemberOfABatchNeedsItsOwnCapability() {
+    FileId root = new FileId(FILE.volume(), FileId.ROOT_INODE);
+    Optional<Bearer> guest = Optional.of(LIMITED);
+    assertThat(shows(signedAt(now))).isTrue();
+
+    assertThat(admits(LIMITED, request(ObjectRequest.Kind.BATCH, root, 0))).isTrue();
+
+    assertThat(capabilities.permits(guest, request(ObjectRequest.Kind.READ, FILE, 1))).isTrue();
+    assertThat(capabilities.permits(guest, request(ObjectRequest.Kind.WRITE, FILE, 1))).isFalse();
+    assertThat(capabilities.permits(guest, request(ObjectRequest.Kind.READ, root, 1))).isFalse();
+  }
+
+  @Test
   void namesAClockThatIsAnHourOff() {
     assertThat(shows(signedAt(now.plusSeconds(3600)))).isFalse();
     assertThat(shows(signedAt(now.minusSeconds(3600)))).isFalse();

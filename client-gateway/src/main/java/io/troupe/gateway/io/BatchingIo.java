@@ -1,0 +1,177 @@
+package io.troupe.gateway.io;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.stream.ObjectBatch;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.Transfer;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Sends the small reads and writes that are issued {@linkplain #together together} as one {@link
+ * ObjectBatch} for each OSD. Other requests pass through. A member that the OSD declines is sent
+ * again by itself, so callers get the same results as without batches. Thread-safe.
+ */
+public final class BatchingIo implements ObjectIo {
+  private static final ScopedValue<Map<Destination, List<Call>>> COLLECTED =
+      ScopedValue.newInstance();
+
+  private record Destination(BatchingIo io, OsdId osd, VolumeId volume) {}
+
+  private record Call(
+      ObjectBatch.Member member,
+      Duration patience,
+      long begunNanos,
+      CompletableFuture<Result<Transfer>> done) {}
+
+  private final ObjectIo below;
+  private final BooleanSupplier isSupported;
+  private final Timer timer;
+
+  /** The OSD locks a file until its batched write is committed, and would refuse other requests. */
+  private final Map<FileId, CompletableFuture<?>> batchedWrites = new ConcurrentHashMap<>();
+
+  /**
+   * Wraps the layer that sends requests.
+   *
+   * @param isSupported whether all OSDs of the cluster understand batches
+   */
+  public BatchingIo(ObjectIo below, BooleanSupplier isSupported, Timer timer) {
+    this.below = below;
+    this.isSupported = isSupported;
+    this.timer = timer;
+  }
+
+  /**
+   * Runs the action, and holds back the small requests that it issues on this thread until it
+   * returns. The action must not wait for their results. The OSD makes batched writes durable
+   * before it replies, so use this for writes only where no program is waiting for each of them.
+   */
+  public static void together(Runnable issuing) {
+    if (COLLECTED.isBound()) {
+      issuing.run();
+      return;
+    }
+    Map<Destination, List<Call>> collected = new LinkedHashMap<>();
+    try {
+      ScopedValue.where(COLLECTED, collected).run(issuing);
+    } finally {
+      collected.forEach((to, calls) -> to.io().sendAll(to.osd(), calls));
+    }
+  }
+
+  @Override
+  public CompletionStage<Result<Transfer>> transfer(
+      OsdId osd, ObjectRequest request, MemorySegment memory, Duration patience) {
+    CompletableFuture<?> earlier = batchedWrites.get(request.file());
+    if (earlier == null
+        && !(COLLECTED.isBound() && ObjectBatch.accepts(request) && isSupported.getAsBoolean())) {
+      return below.transfer(osd, request, memory, patience);
+    }
+    Call call =
+        new Call(
+            new ObjectBatch.Member(request, memory),
+            patience,
+            timer.nanos(),
+            new CompletableFuture<>());
+    if (earlier != null) {
+      var unused = earlier.whenComplete((result, failure) -> sendAlone(osd, call));
+      return call.done();
+    }
+    COLLECTED
+        .get()
+        .computeIfAbsent(
+            new Destination(this, osd, request.file().volume()), d -> new ArrayList<>())
+        .add(call);
+    if (!call.member().isWrite()) {
+      return call.done();
+    }
+    batchedWrites.put(request.file(), call.done());
+    return call.done()
+        .whenComplete((result, failure) -> batchedWrites.remove(request.file(), call.done()));
+  }
+
+  @Override
+  public boolean isThere(OsdId osd) {
+    return below.isThere(osd);
+  }
+
+  private void sendAll(OsdId osd, List<Call> calls) {
+    for (int from = 0; from < calls.size(); ) {
+      ObjectBatch batch = new ObjectBatch();
+      int end = from;
+      while (end < calls.size() && batch.add(calls.get(end).member())) {
+        end++;
+      }
+      send(osd, batch, calls.subList(from, end));
+      from = end;
+    }
+  }
+
+  private void send(OsdId osd, ObjectBatch batch, List<Call> calls) {
+    Duration patience = calls.stream().map(this::left).min(Comparator.naturalOrder()).orElseThrow();
+    // In a stage, so that memory which its owner has closed fails no other member.
+    var unused =
+        CompletableFuture.completedFuture(batch)
+            .thenApply(ObjectBatch::encode)
+            .thenCompose(
+                memory ->
+                    below
+                        .transfer(osd, batch.request(), memory, patience)
+                        .thenApply(
+                            r -> r.map(t -> batch.decodeReply(memory.asSlice(0, t.bytes())))))
+            .whenComplete(
+                (result, failure) -> {
+                  for (int i = 0; i < calls.size(); i++) {
+                    Call call = calls.get(i);
+                    if (result instanceof Result.Ok<List<Optional<Transfer>>>(var outcomes)
+                        && outcomes.get(i).isPresent()) {
+                      call.done().complete(Result.ok(outcomes.get(i).get()));
+                    } else if (result instanceof Result.Failed<?> f && isOfOsd(f.errno())) {
+                      call.done().complete(f.as());
+                    } else {
+                      sendAlone(osd, call);
+                    }
+                  }
+                });
+  }
+
+  /** Whether a single request would fail in the same way now. */
+  private static boolean isOfOsd(Errno errno) {
+    return errno == Errno.ETIMEDOUT || errno == Errno.EREMCHG;
+  }
+
+  private void sendAlone(OsdId osd, Call call) {
+    var unused =
+        CompletableFuture.completedFuture(call.member())
+            .thenCompose(m -> below.transfer(osd, m.request(), m.memory(), left(call)))
+            .whenComplete(
+                (result, failure) -> {
+                  if (failure == null) {
+                    call.done().complete(result);
+                  } else {
+                    call.done().completeExceptionally(failure);
+                  }
+                });
+  }
+
+  /** Patience counts twice: for the turn in the window, and for the reply. */
+  private Duration left(Call call) {
+    long spent = timer.nanos() - call.begunNanos();
+    return Duration.ofNanos(Math.max(1, call.patience().toNanos() - spent / 2));
+  }
+}
