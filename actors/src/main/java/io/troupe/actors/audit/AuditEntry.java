@@ -101,7 +101,10 @@ public record AuditEntry(
       case VolumeCommand.SetXattr c -> about(by, Action.SETXATTR, c.inode(), c.name().toString());
       case VolumeCommand.RemoveXattr c ->
           about(by, Action.REMOVEXATTR, c.inode(), c.name().toString());
-      case VolumeCommand.OpenFile _, VolumeCommand.HandOver _, VolumeCommand.Retire _ ->
+      case VolumeCommand.OpenFile _,
+          VolumeCommand.OpenFiles _,
+          VolumeCommand.HandOver _,
+          VolumeCommand.Retire _ ->
           Optional.empty();
     };
   }

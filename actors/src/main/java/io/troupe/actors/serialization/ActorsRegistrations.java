@@ -351,6 +351,7 @@ public final class ActorsRegistrations implements KryoRegistrations {
         Deferred.Rename.class,
         Deferred.SetAttributes.class,
         Deferred.ReportSize.class);
+    r.addAll(639, VolumeCommand.OpenFiles.class);
     r.addAll(
         640,
         Protection.class,

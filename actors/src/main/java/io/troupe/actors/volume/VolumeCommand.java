@@ -390,6 +390,27 @@ public sealed interface VolumeCommand {
       implements Repeatable {}
 
   /**
+   * Counts one open of each of these regular files, and describes them; other inodes are left out.
+   * It grants no delegation and waits for no writer, so a description is valid only if it matches
+   * attributes that the client holds. EBUSY if a file cannot be opened at once; nothing is counted
+   * then. Since {@code Protocol.BULK_TRANSFERS}.
+   *
+   * @param inodes distinct, and at most {@link #MAX}
+   */
+  record OpenFiles(
+      List<Long> inodes,
+      ActorRef<SessionEvent> session,
+      ActorRef<Result<List<FileDescription>>> replyTo)
+      implements Repeatable {
+    /** About a millisecond of the MRC. */
+    public static final int MAX = 64;
+
+    public OpenFiles {
+      inodes = List.copyOf(inodes);
+    }
+  }
+
+  /**
    * Takes opens of the session back, one for each time that an inode is named. They may come late,
    * which delays the end of files without a name. Repeated under its number until it is answered,
    * it takes them back once. ESTALE where the Volume has begun anew since.

@@ -21,6 +21,9 @@ import org.apache.pekko.actor.typed.ActorRef;
 
 /** Reads of the namespace: from what is held, else by the MRC, behind what is deferred of it. */
 public record HeldReads(VolumeId volume, Mrc mrc, Holder holder) {
+  /** The kernel asks for about 25 entries at a time; the rest is kept for its next requests. */
+  private static final int READ_AHEAD_ENTRIES = 128;
+
   private PartitionId partition(long inode) {
     return PartitionId.ofInode(volume, inode);
   }
@@ -62,6 +65,23 @@ public record HeldReads(VolumeId volume, Mrc mrc, Holder holder) {
   }
 
   public CompletionStage<Result<DirectoryPage>> list(
+      long directory, long afterCookie, int maxEntries) {
+    Optional<DirectoryPage> held = holder.page(directory, afterCookie, maxEntries);
+    if (held.isPresent()) {
+      return CompletableFuture.completedFuture(Result.ok(held.get()));
+    }
+    int wanted = Math.max(1, maxEntries);
+    int asked = holder.keepsListing(directory) ? Math.max(wanted, READ_AHEAD_ENTRIES) : wanted;
+    return listAtMrc(directory, afterCookie, asked).thenApply(r -> r.map(p -> first(p, wanted)));
+  }
+
+  private static DirectoryPage first(DirectoryPage page, int entries) {
+    return page.entries().size() <= entries
+        ? page
+        : new DirectoryPage(page.entries().subList(0, entries), page.parent(), false);
+  }
+
+  private CompletionStage<Result<DirectoryPage>> listAtMrc(
       long directory, long afterCookie, int maxEntries) {
     return mrc.about(directory)
         .read(

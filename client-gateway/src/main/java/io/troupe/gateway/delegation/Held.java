@@ -45,6 +45,14 @@ final class Held {
     /** A directory of which all names are known. */
     boolean isComplete;
 
+    /** Of a directory: the part of its listing that is known. */
+    @Nullable HeldListing listing;
+
+    /** The directory whose listing has shown this inode last, or 0, and the cookie there. */
+    long listedIn;
+
+    long cookie;
+
     /** It has no extended attributes but those that it has inherited. */
     boolean isBare;
 
@@ -126,6 +134,19 @@ final class Held {
 
   void incomplete(long directory) {
     inode(directory).ifPresent(d -> d.isComplete = false);
+    dropListing(directory);
+  }
+
+  /** Enters a name that this client has changed. */
+  void enterOwn(long directory, Name name, long inode) {
+    enter(directory, name, inode);
+    if (inode != 0) {
+      dropListing(directory);
+    }
+  }
+
+  void dropListing(long directory) {
+    inode(directory).ifPresent(d -> d.listing = null);
   }
 
   void forget(long subject) {

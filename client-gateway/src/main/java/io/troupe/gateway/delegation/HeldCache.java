@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.function.LongPredicate;
 
 /**
  * What a client knows by its delegations. It holds what it has read or changed under a term, and
@@ -126,6 +127,58 @@ final class HeldCache {
         : inode;
   }
 
+  /** A page of a listing, if all that it shows is held. */
+  Optional<DirectoryPage> page(long directory, long afterCookie, int maxEntries) {
+    return listing(directory)
+        .filter(l -> !stamps.isChanging(directory))
+        .flatMap(l -> l.page(afterCookie, maxEntries, n -> entry(directory, n), this::attributes));
+  }
+
+  /** A change of an unknown inode may have moved the directory, and with it "..". */
+  private Optional<HeldListing> listing(long directory) {
+    return held.inode(directory)
+        .map(d -> d.listing)
+        .filter(l -> blindChanges == 0 && l.stamp > blindStamp);
+  }
+
+  /**
+   * As {@link #target}, for a lookup. The kernel caches a miss only under the delegation of the
+   * name, so a name that is missing from a listing is {@link #UNKNOWN} when it is asked for again.
+   */
+  long lookup(long directory, Name name) {
+    long inode = target(directory, name);
+    return inode == 0
+            && entry(directory, name) == UNKNOWN
+            && listing(directory).filter(l -> l.missesAgain(name)).isPresent()
+        ? UNKNOWN
+        : inode;
+  }
+
+  /** See {@link HeldListing#noteOpen}; 0 for a file that is in no listing. */
+  int noteOpen(long file) {
+    return held.inode(file)
+        .flatMap(i -> listing(i.listedIn).map(l -> l.noteOpen(i.cookie)))
+        .orElse(0);
+  }
+
+  /** Whether it is a regular file that is held, and of which the MRC has every change. */
+  boolean isSettledFile(long inode) {
+    return attributes(inode).filter(Attributes::isRegular).isPresent() && !isDeferred(inode);
+  }
+
+  /** Settled files that are listed with this one and not opened yet, in the listing's order. */
+  List<Long> unopenedBeside(long file, int most, LongPredicate isWanted) {
+    return held.inode(file).stream()
+        .flatMap(
+            i ->
+                listing(i.listedIn).map(l -> l.unopened(i.cookie)).orElse(List.of()).stream()
+                    .map(name -> entry(i.listedIn, name)))
+        .filter(inode -> inode != file && isWanted.test(inode) && isSettledFile(inode))
+        .distinct()
+        .limit(most)
+        .toList();
+  }
+
   boolean misses(long inode, Name xattr, boolean isInherited) {
     return !stamps.isChanging(inode)
         && held.inode(inode)
@@ -199,7 +252,7 @@ final class HeldCache {
   void deferred(Foreseen change) {
     long stamp = stamps.next();
     change.subjects().forEach(subject -> deferred.merge(subject, 1, Integer::sum));
-    change.entries.forEach(e -> held.enter(e.directory(), e.name(), e.inode()));
+    change.entries.forEach(e -> held.enterOwn(e.directory(), e.name(), e.inode()));
     for (Attributes a : change.inodes) {
       enter(a, stamp);
       if (a.nlink() == 0) {
@@ -283,8 +336,38 @@ final class HeldCache {
           seen(partition, stamp, e.attributes());
           seen(partition, stamp, c.inode(), e.name(), e.attributes().inode());
         }
+        listed(partition, stamp, c, page);
       }
       default -> {}
+    }
+  }
+
+  /** Every change of a name changes its directory, so that delegation covers absent names. */
+  private void listed(
+      int partition, long stamp, VolumeCommand.ReadDirectory asked, DirectoryPage page) {
+    long directory = asked.inode();
+    if (!isGiven(partition, directory, stamp)
+        || !isCurrent(directory, stamp)
+        || page.entries().stream()
+            .anyMatch(e -> entry(directory, e.name()) != e.attributes().inode())) {
+      return;
+    }
+    long after = Math.max(0, asked.afterCookie());
+    HeldListing listing =
+        listing(directory)
+            .filter(l -> l.reaches(after))
+            .orElseGet(() -> new HeldListing(stamp, page.parent(), after));
+    listing.add(page);
+    Held.Inode inode = held.enter(directory);
+    inode.listing = listing;
+    inode.isComplete |= listing.isWholeDirectory();
+    for (DirectoryEntry e : page.entries()) {
+      held.inode(e.attributes().inode())
+          .ifPresent(
+              i -> {
+                i.listedIn = directory;
+                i.cookie = e.cookie();
+              });
     }
   }
 
@@ -408,7 +491,7 @@ final class HeldCache {
       if (isKnown
           && (PartitionId.numberOf(p.directory()) == change.partition
               || held.entry(p.directory(), p.name()).isPresent())) {
-        held.enter(p.directory(), p.name(), inode);
+        held.enterOwn(p.directory(), p.name(), inode);
       } else {
         held.forget(p.subject());
         held.incomplete(p.directory());
@@ -418,6 +501,7 @@ final class HeldCache {
         .inodes
         .keySet()
         .forEach(inode -> held.inode(inode).ifPresent(i -> forgetChanged(i, change)));
+    change.targets.forEach(held::dropListing); // a directory that was moved or removed
     after.ifPresent(a -> keep(change, a));
     subjects.forEach(stamps::changed);
     removals.remove(change);

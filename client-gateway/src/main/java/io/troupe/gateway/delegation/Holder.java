@@ -12,6 +12,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.ports.ClusterPort;
@@ -28,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
+import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -115,10 +117,50 @@ public final class Holder implements Delegations {
   /** Where a name leads; 0 for nowhere. */
   public OptionalLong target(long directory, Name name) {
     synchronized (cache) {
-      long inode = cache.target(directory, name);
+      long inode = cache.lookup(directory, name);
       return inode != HeldCache.UNKNOWN && leftNanos(directory) > 0
           ? OptionalLong.of(inode)
           : OptionalLong.empty();
+    }
+  }
+
+  /** A page of a listing, if all that it shows is held. */
+  public Optional<DirectoryPage> page(long directory, long afterCookie, int maxEntries) {
+    synchronized (cache) {
+      return leftNanos(directory) > 0
+          ? cache.page(directory, Math.max(0, afterCookie), maxEntries)
+          : Optional.empty();
+    }
+  }
+
+  /** Whether a listing is likely to stay held: no other client has changed it just now. */
+  public boolean keepsListing(long directory) {
+    synchronized (cache) {
+      return leftNanos(directory) > 0 && !isShared(directory);
+    }
+  }
+
+  /**
+   * Notes that a file is being opened.
+   *
+   * @return how many files of its directory have been opened in the current pass over the listing,
+   *     including this one; 0 if the file is in no held listing, or has deferred changes
+   */
+  public int noteOpen(long file) {
+    synchronized (cache) {
+      int opened = cache.noteOpen(file);
+      return opened > 0 && cache.isSettledFile(file) && leftNanos(file) > 0 ? opened : 0;
+    }
+  }
+
+  /**
+   * Held regular files of the same listing that the current pass has not opened yet.
+   *
+   * @param isWanted must not block
+   */
+  public List<Long> unopenedBeside(long file, int most, LongPredicate isWanted) {
+    synchronized (cache) {
+      return cache.unopenedBeside(file, most, isWanted);
     }
   }
 

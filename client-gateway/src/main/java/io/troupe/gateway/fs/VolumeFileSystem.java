@@ -49,7 +49,9 @@ import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.journal.JournalStore;
 import io.troupe.gateway.locks.ClientLocks;
+import io.troupe.gateway.opens.ContentPrefetch;
 import io.troupe.gateway.opens.Handles;
+import io.troupe.gateway.opens.OpenAhead;
 import io.troupe.gateway.opens.Opener;
 import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
@@ -91,6 +93,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private final Checker checker;
   private final Handles files;
   private final Opener opener;
+  private final OpenAhead openAhead;
+  private final ContentPrefetch prefetch;
   private final AttributeCalls attributes;
   private final ContentCalls calls;
   private final NameCalls names;
@@ -236,6 +240,14 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             files,
             session,
             changes.backlogs());
+    this.openAhead =
+        new OpenAhead(
+            opener,
+            files,
+            holder,
+            retry.timer(),
+            () -> cluster.view().protocol() >= Protocol.BULK_TRANSFERS && !cluster.isLimited());
+    this.prefetch = new ContentPrefetch(volume, openAhead, files, holder, io, retry.timer());
     this.attributes = new AttributeCalls(reads, changes, files, content, flush);
     this.copies =
         new RangeCopies(cluster, mrc, files, attributes, flush, retry.timer(), this.clock);
@@ -365,6 +377,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   /** What is open, and what is opened, is open for another session from now on. */
   public void continueAs(ActorRef<SessionEvent> next) {
+    openAhead.clear(); // their content may have moved unnoticed
     opener.atMrc().continueAs(next);
     locks.tellAll();
     files.all().forEach(open -> open.content().mayHaveMoved());
@@ -379,6 +392,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public void close() {
     opener.close();
+    openAhead.clear();
     files.handles().forEach(this::release);
     locks.end();
     var unused =
@@ -572,7 +586,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<OpenedFile>> open(long inode, boolean truncate) {
-    return opened(opener.open(inode, truncate));
+    return opened(truncate ? opener.open(inode, true) : openAhead.open(inode));
   }
 
   private static CompletionStage<Result<OpenedFile>> opened(
@@ -583,6 +597,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Done>> release(long handle) {
     OpenInode open = files.ofHandle(handle);
+    openAhead.forget(handle);
     CompletionStage<Result<Done>> released = opener.release(handle);
     return open == null
         ? released
@@ -626,7 +641,11 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Integer>> read(
       long handle, long offset, MemorySegment destination) {
-    return shared.looking(handle, () -> calls.read(handle, offset, destination));
+    return shared.looking(
+        handle,
+        () ->
+            prefetch.read(
+                handle, offset, destination, () -> calls.read(handle, offset, destination)));
   }
 
   @Override

@@ -229,7 +229,7 @@ record Screening(Lookout lookout) {
           Steps.then(seen(c.inode(), c, found -> true), open -> pass.apply(open, List.of()));
       case VolumeCommand.HandOver c ->
           Steps.then(batches().screen(c), passed -> pass.apply(passed, List.of()));
-      case VolumeCommand.BeginTruncate c -> Steps.denied("");
+      case VolumeCommand.OpenFiles _, VolumeCommand.BeginTruncate _ -> Steps.denied("");
     };
   }
 

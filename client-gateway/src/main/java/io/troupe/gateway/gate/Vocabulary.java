@@ -45,6 +45,7 @@ final class Vocabulary {
           Speaker.NODE;
       case VolumeCommand.Retire _,
           VolumeCommand.Enclose _,
+          VolumeCommand.OpenFiles _,
           VolumeCommand.SetQuota _,
           VolumeCommand.ListQuotas _,
           VolumeCommand.ReadAudit _ ->

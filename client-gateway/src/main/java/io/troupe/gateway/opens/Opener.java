@@ -30,14 +30,19 @@ import io.troupe.gateway.succession.Memo;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -201,6 +206,41 @@ public final class Opener implements NewOpens {
 
   public CompletionStage<Result<Opened>> open(long inode, boolean truncate) {
     return opening(since -> truncate ? openAndTruncate(inode, since) : openAsItIs(inode, since));
+  }
+
+  /**
+   * Has the MRC count an open of each file, all of one partition and without deferred changes. Each
+   * file in the result is to be {@linkplain #adopt adopted} or {@linkplain #close(long) closed}.
+   */
+  CompletionStage<Result<List<FileDescription>>> countOpens(List<Long> inodes) {
+    PartitionId partition = partitionOf(inodes.getFirst());
+    Map<Long, Consumer<Boolean>> counting = new HashMap<>();
+    inodes.forEach(inode -> counting.put(inode, counting(inode)));
+    CompletionStage<Result<List<FileDescription>>> answer =
+        mrc.about(inodes.getFirst())
+            .once(partition, r -> new VolumeCommand.OpenFiles(inodes, opens.session(), r));
+    return answer.whenComplete(
+        (result, failure) -> {
+          Set<Long> counted = new HashSet<>();
+          if (result instanceof Result.Ok<List<FileDescription>>(var files)) {
+            files.forEach(d -> counted.add(d.attributes().inode()));
+          }
+          counting.forEach((inode, outcome) -> outcome.accept(counted.contains(inode)));
+        });
+  }
+
+  /**
+   * Turns an open that the MRC has counted earlier into a handle.
+   *
+   * @param current the file's description, if it is known to be current; if not, the MRC is asked
+   */
+  CompletionStage<Result<Opened>> adopt(long inode, Supplier<Optional<FileDescription>> current) {
+    return opening(
+        since ->
+            current
+                .get()
+                .map(d -> opened(d, since))
+                .orElseGet(() -> orClosed(inode, describeAtMrc(inode), since)));
   }
 
   /** Of a file that is open, or is not. */

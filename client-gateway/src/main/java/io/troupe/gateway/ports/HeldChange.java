@@ -49,6 +49,7 @@ final class HeldChange {
   Attempt of(Attempt attempt, VolumeCommand.Repeatable command) {
     switch (command) {
       case VolumeCommand.OpenFile c -> open = Optional.of(c);
+      case VolumeCommand.OpenFiles c -> {}
       case VolumeCommand.Durable(VolumeCommand.Change c) -> begins(c);
       case VolumeCommand.Change c -> begins(c);
       case VolumeCommand.BeginTruncate c -> throw new IllegalArgumentException("a File's: " + c);

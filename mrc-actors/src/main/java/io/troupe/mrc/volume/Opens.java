@@ -132,13 +132,41 @@ final class Opens implements Batches.Openers {
         return;
       }
       if (attempts.countsOpen(id)) {
-        openCounts.open(c.inode(), c.session());
-        if (d.attributes().nlink() == 0) {
-          nameless.add(c.inode());
-        }
+        count(d.attributes(), c.session());
       }
     }
     c.replyTo().tell(described);
+  }
+
+  /** Counts all files or none, so that a repeated request knows what the first one has counted. */
+  Result<List<FileDescription>> openAll(VolumeCommand.OpenFiles c, Optional<OperationId> id) {
+    if (c.inodes().size() > VolumeCommand.OpenFiles.MAX) {
+      return Result.failed(Errno.EINVAL, "cannot open " + c.inodes().size() + " files at a time");
+    }
+    if (!attempts.wasCounted(id)
+        && (openCounts.isFull()
+            || c.inodes().stream()
+                .anyMatch(i -> releasing.contains(i) || truncating.contains(i)))) {
+      return Result.failed(Errno.EBUSY, "the files have to be opened one by one");
+    }
+    List<FileDescription> files =
+        c.inodes().stream()
+            .distinct()
+            .map(namespace::describe)
+            .filter(r -> r instanceof Result.Ok<FileDescription>(var d) && d.xlocs().isPresent())
+            .map(Result::orThrow)
+            .toList();
+    if (attempts.countsOpen(id)) {
+      files.forEach(d -> count(d.attributes(), c.session()));
+    }
+    return Result.ok(files);
+  }
+
+  private void count(Attributes file, ActorRef<SessionEvent> session) {
+    openCounts.open(file.inode(), session);
+    if (file.nlink() == 0) {
+      nameless.add(file.inode());
+    }
   }
 
   /** Nobody would close what is counted for who does not hear of it. */

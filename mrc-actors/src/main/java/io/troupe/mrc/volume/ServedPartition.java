@@ -294,6 +294,7 @@ final class ServedPartition {
           c.refuse(Errno.EOPNOTSUPP, "no other node keeps " + partition);
 
       case VolumeCommand.OpenFile c -> open(c, Optional.empty(), command);
+      case VolumeCommand.OpenFiles c -> c.replyTo().tell(opens.openAll(c, Optional.empty()));
       case VolumeCommand.CloseFiles c -> c.replyTo().tell(opens.close(c));
       case VolumeCommand.EndSession c -> c.replyTo().tell(opens.end(c.session()));
       case VolumeCommand.ClaimLocks c -> opens.locks().claim(c, c.replyTo()::tell);
@@ -402,6 +403,8 @@ final class ServedPartition {
       }
       case VolumeCommand.OpenFile c ->
           open(c, Optional.of(attempt), new VolumeCommand.Once(attempt, c));
+      case VolumeCommand.OpenFiles c ->
+          c.replyTo().tell(opens.openAll(c, Optional.of(attempt.operation())));
       case VolumeCommand.Durable(VolumeCommand.Change c) ->
           change(operation(c, Optional.of(attempt)).synced());
       case VolumeCommand.BeginTruncate c ->

@@ -13,6 +13,7 @@ import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.delegation.Rule;
@@ -190,7 +191,7 @@ final class DelegationSim implements SimMrc.Cluster {
   private CompletionStage<?> call(DelegatedMount mount) {
     int what = events.random.nextInt(12);
     if (what == 0) {
-      return events.oneIn(2) ? mount.list() : manyNames(mount);
+      return events.oneIn(2) ? list(mount) : manyNames(mount);
     }
     if (events.random.nextInt(100) >= aboutNames) {
       return defers && what == 11 ? claimFile(mount) : ofFile(mount, what);
@@ -198,6 +199,29 @@ final class DelegationSim implements SimMrc.Cluster {
     return defers && what <= 4 && !events.oneIn(4)
         ? mount.prepare(NAMES).thenCompose(seen -> ofNames(mount, what))
         : ofNames(mount, what);
+  }
+
+  /** A whole listing is a lookup of each name. */
+  private CompletionStage<?> list(DelegatedMount mount) {
+    List<Consumer<Integer>> looks =
+        IntStream.range(0, NAMES.size())
+            .mapToObj(i -> history.begin(mount.toString(), new SharedState.Op(SharedState.Kind.LOOK, i, 0)))
+            .toList();
+    return mount
+        .list()
+        .thenAccept(
+            result -> {
+              if (result instanceof Result.Ok<DirectoryPage>(DirectoryPage page) && page.last()) {
+                for (Name name : NAMES) {
+                  int value =
+                      page.entries().stream()
+                          .filter(e -> e.name().equals(name))
+                          .mapToInt(e -> e.attributes().rdev())
+                          .sum();
+                  looks.get(NAMES.indexOf(name)).accept(value);
+                }
+              }
+            });
   }
 
   /** By one more name, which is taken away again. */

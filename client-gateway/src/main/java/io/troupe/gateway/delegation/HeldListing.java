@@ -1,0 +1,142 @@
+package io.troupe.gateway.delegation;
+
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.DirectoryEntry;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.volume.DirectoryPage;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.LongFunction;
+import java.util.function.ToLongFunction;
+
+/**
+ * A contiguous range of a directory's listing, valid while the client holds the directory and all
+ * names in the range. It stays valid when this client removes names. It ends when this client adds
+ * one, because only the MRC assigns cookies. Not thread-safe.
+ */
+final class HeldListing {
+  private static final int MAX_MISSED = 32;
+
+  /** Bounds the work of one search for files to open ahead. */
+  private static final int MAX_EXAMINED = 512;
+
+  /** When the first page was requested. */
+  final long stamp;
+
+  private final long parent;
+  private final long afterCookie;
+  private final NavigableMap<Long, Name> names = new TreeMap<>();
+  private long lastCookie;
+  private boolean reachesEnd;
+
+  /** Cookies of the files that were opened in the current pass over the directory. */
+  private final Set<Long> opened = new HashSet<>(0);
+
+  private final Set<Name> missed = new HashSet<>(0);
+
+  HeldListing(long stamp, long parent, long afterCookie) {
+    this.stamp = stamp;
+    this.parent = parent;
+    this.afterCookie = afterCookie;
+    this.lastCookie = afterCookie;
+  }
+
+  /** Whether a page that starts after this cookie starts within the range or adjoins it. */
+  boolean reaches(long cookie) {
+    return cookie >= afterCookie && (reachesEnd || cookie <= lastCookie);
+  }
+
+  /** Adds a page whose start the range {@linkplain #reaches reaches}. */
+  void add(DirectoryPage page) {
+    page.entries().forEach(e -> names.put(e.cookie(), e.name()));
+    lastCookie = Math.max(lastCookie, page.next());
+    reachesEnd |= page.last();
+  }
+
+  boolean isWholeDirectory() {
+    return afterCookie == 0 && reachesEnd;
+  }
+
+  /**
+   * The page after a cookie, which may be shorter than the MRC's.
+   *
+   * @param targets the inode of a name: 0 if it was removed, {@link HeldCache#UNKNOWN} if unknown
+   * @return empty if the MRC has to be asked
+   */
+  Optional<DirectoryPage> page(
+      long cookie,
+      int maxEntries,
+      ToLongFunction<Name> targets,
+      LongFunction<Optional<Attributes>> inodes) {
+    if (!reaches(cookie)) {
+      return Optional.empty();
+    }
+    List<DirectoryEntry> entries = new ArrayList<>();
+    Iterator<Map.Entry<Long, Name>> rest = names.tailMap(cookie, false).entrySet().iterator();
+    while (rest.hasNext() && entries.size() < Math.max(1, maxEntries)) {
+      Map.Entry<Long, Name> next = rest.next();
+      long inode = targets.applyAsLong(next.getValue());
+      if (inode == 0) {
+        rest.remove();
+        continue;
+      }
+      Optional<Attributes> attributes = inodes.apply(inode);
+      if (attributes.isEmpty()) {
+        return Optional.empty();
+      }
+      entries.add(new DirectoryEntry(next.getValue(), next.getKey(), attributes.get()));
+    }
+    boolean isLast = reachesEnd && !rest.hasNext();
+    return entries.isEmpty() && !isLast
+        ? Optional.empty()
+        : Optional.of(
+            new DirectoryPage(
+                entries, parent, isLast, entries.isEmpty() ? cookie : entries.getLast().cookie()));
+  }
+
+  /** Notes a lookup of a name that does not exist, and returns whether it is a repeated one. */
+  boolean missesAgain(Name name) {
+    if (missed.size() == MAX_MISSED) {
+      missed.clear();
+    }
+    return !missed.add(name);
+  }
+
+  /**
+   * Notes that the file with this cookie is opened. A second open of a file starts a new pass.
+   *
+   * @return how many files the pass has opened, including this one
+   */
+  int noteOpen(long cookie) {
+    if (!names.containsKey(cookie)) {
+      return 0;
+    }
+    if (!opened.add(cookie)) {
+      opened.clear();
+      opened.add(cookie);
+    }
+    return opened.size();
+  }
+
+  /** Some names that the pass has not opened: those after a cookie, then those before it. */
+  List<Name> unopened(long cookie) {
+    List<Name> found = new ArrayList<>();
+    int examined = 0;
+    for (var part : List.of(names.tailMap(cookie, false), names.headMap(cookie, false))) {
+      for (var i = part.entrySet().iterator(); i.hasNext() && examined++ < MAX_EXAMINED; ) {
+        Map.Entry<Long, Name> next = i.next();
+        if (!opened.contains(next.getKey())) {
+          found.add(next.getValue());
+        }
+      }
+    }
+    return found;
+  }
+}

@@ -1,0 +1,390 @@
+package io.troupe.mrc.volume;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.ViewVersion;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.DirectoryEntry;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.Synced;
+import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.stream.ObjectBatch;
+import io.troupe.actors.stream.ObjectRequest;
+import io.troupe.actors.stream.Transfer;
+import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.gateway.delegation.OuterCache;
+import io.troupe.gateway.fs.OpenedFile;
+import io.troupe.gateway.fs.VolumeFileSystem;
+import io.troupe.gateway.io.BatchingIo;
+import io.troupe.gateway.io.BoundedIo;
+import io.troupe.gateway.io.ObjectIo;
+import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.io.StripedIo;
+import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.ports.NoCluster;
+import io.troupe.simulation.SimEvents;
+import java.lang.foreign.MemorySegment;
+import java.nio.ByteOrder;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.EnumSet;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.apache.pekko.actor.typed.ActorRef;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/**
+ * Counts the requests of a mount that lists a directory and reads its files, and checks what it
+ * sees while another mount changes them. The client and the MRC are real; the OSD is a map.
+ */
+final class DirectoryScanTest {
+  private static final long ROOT = FileId.ROOT_INODE;
+  private static final int FILES = 40;
+  private static final int SIZE = 1_000;
+  private static final StripingPolicy STRIPING = new StripingPolicy(4096, 1);
+  private static final XLocSet XLOCS =
+      new XLocSet(1, List.of(new ReplicaLocation(STRIPING, List.of(new OsdId(new UUID(9, 9))))));
+  private static final DirectoryView VIEW =
+      new DirectoryView(ViewVersion.NONE, List.of(), List.of(), Optional.empty(), Protocol.NEWEST);
+
+  private final SimEvents events = new SimEvents(1);
+  private final SimMrc server =
+      new SimMrc(events, new VolumePolicy(STRIPING, 0755, 0, 0), (inode, replicas) -> Result.ok(XLOCS),
+          EnumSet.allOf(io.troupe.mrc.delegation.Rule.class), new SimMrc.Cluster() {
+            @Override
+            public void tellReplica(OsdId osd, FileId file, ReplicaCommand delete) {}
+          });
+  private final Map<Long, MemorySegment> objects = new HashMap<>();
+  private final Mount other = new Mount("other");
+  private final Mount reader = new Mount("reader");
+  private long directory;
+
+  private final class Mount extends NoCluster implements ObjectIo, OuterCache {
+    final List<Class<?>> requests = new ArrayList<>();
+    final VolumeFileSystem fs;
+    int frames;
+
+    Mount(String name) {
+      Retry retry = new Retry(events, Duration.ofSeconds(30));
+      fs =
+          new VolumeFileSystem(
+              SimMrc.PARTITION.volume(),
+              this,
+              new Mrc(this, retry, MetadataDurability.INTERVAL),
+              new StripedIo(new BoundedIo(new BatchingIo(this, () -> true, events), retry)),
+              retry,
+              SimRefs.session(name, event -> events.within(1, () -> heard(event))),
+              events);
+    }
+
+    private void heard(SessionEvent event) {
+      fs.heard(event);
+    }
+
+    long count(Class<?> request) {
+      return requests.stream().filter(request::equals).count();
+    }
+
+    @Override
+    public <T> CompletionStage<Result<T>> askVolume(
+        PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
+      CompletableFuture<Result<T>> answer = new CompletableFuture<>();
+      VolumeCommand asked =
+          command.apply(SimRefs.to(result -> events.within(1, () -> answer.complete(result))));
+      requests.add(
+          switch (asked) {
+            case VolumeCommand.Once c -> c.command().getClass();
+            case VolumeCommand.Held c -> c.read().getClass();
+            default -> asked.getClass();
+          });
+      events.within(1, () -> server.ask((VolumeCommand.Asked) asked));
+      return answer;
+    }
+
+    @Override
+    public <T> CompletionStage<Result<T>> askReplica(
+        OsdId osd, FileId file, Function<ActorRef<Result<T>>, ReplicaCommand> command) {
+      CompletableFuture<Result<T>> answer = new CompletableFuture<>();
+      ((ReplicaCommand.Sync) command.apply(SimRefs.to(answer::complete)))
+          .replyTo()
+          .tell(Result.ok(new Synced(1, 1)));
+      return answer;
+    }
+
+    @Override
+    public CompletionStage<Result<Transfer>> transfer(
+        OsdId osd, ObjectRequest request, MemorySegment memory, Duration patience) {
+      frames++;
+      CompletableFuture<Result<Transfer>> answer = new CompletableFuture<>();
+      events.within(
+          1, () -> answer.complete(Result.ok(new Transfer(carryOut(request, memory), 1))));
+      return answer;
+    }
+
+    @Override
+    public DirectoryView view() {
+      return VIEW;
+    }
+
+    @Override
+    public CompletionStage<Void> recalled(List<Long> subjects, boolean changed) {
+      return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public CompletionStage<Void> lost(int partition) {
+      return CompletableFuture.completedFuture(null);
+    }
+  }
+
+  private int carryOut(ObjectRequest request, MemorySegment memory) {
+    if (request.kind() == ObjectRequest.Kind.BATCH) {
+      int length = memory.asByteBuffer().order(ByteOrder.LITTLE_ENDIAN).getInt();
+      MemorySegment reply =
+          ObjectBatch.encodeReply(
+              ObjectBatch.decode(request, memory.asSlice(0, length)).members().stream()
+                  .map(m -> Optional.of(new ObjectBatch.Served(1, 0, 0, object(m.request()))))
+                  .toList());
+      memory.copyFrom(reply);
+      return (int) reply.byteSize();
+    }
+    if (request.kind() == ObjectRequest.Kind.READ) {
+      memory.copyFrom(object(request));
+    } else {
+      object(request).copyFrom(memory);
+    }
+    return request.lengthBytes();
+  }
+
+  private MemorySegment object(ObjectRequest request) {
+    return objects.computeIfAbsent(
+        request.file().inode(), inode -> MemorySegment.ofArray(new byte[SIZE]));
+  }
+
+  private <T> Result<T> result(CompletionStage<Result<T>> call) {
+    CompletableFuture<Result<T>> future = call.toCompletableFuture();
+    events.runUntil(future::isDone, Duration.ofMinutes(1));
+    return future.join();
+  }
+
+  private <T> T done(CompletionStage<Result<T>> call) {
+    return result(call).orThrow();
+  }
+
+  private void pass(Duration time) {
+    CompletableFuture<Result<Done>> over = new CompletableFuture<>();
+    events.after(time, () -> over.complete(Result.ok(Done.DONE)));
+    done(over);
+  }
+
+  private void create(Mount mount, String name) {
+    OpenedFile file =
+        done(mount.fs.create(directory, Name.of(name), 0644, Caller.ROOT, true, false));
+    write(mount, file.handle(), (int) file.attributes().inode());
+    done(mount.fs.release(file.handle()));
+  }
+
+  private void write(Mount mount, long handle, int value) {
+    done(
+        mount.fs.write(handle, 0, MemorySegment.ofArray(new byte[SIZE]).fill((byte) value), false));
+  }
+
+  private void overwrite(Mount mount, long inode, int value) {
+    long handle = open(mount, inode);
+    write(mount, handle, value);
+    done(mount.fs.release(handle));
+  }
+
+  private long open(Mount mount, long inode) {
+    return done(mount.fs.open(inode, false)).handle();
+  }
+
+  private byte[] read(long handle) {
+    byte[] bytes = new byte[4096];
+    return Arrays.copyOf(bytes, done(reader.fs.read(handle, 0, MemorySegment.ofArray(bytes))));
+  }
+
+  private byte[] readFile(long inode) {
+    long handle = open(reader, inode);
+    byte[] bytes = read(handle);
+    done(reader.fs.release(handle));
+    return bytes;
+  }
+
+  /** As the kernel does: in small pages, until one is empty. */
+  private List<DirectoryEntry> list() {
+    List<DirectoryEntry> all = new ArrayList<>();
+    for (long cookie = 0; ; cookie = all.getLast().cookie()) {
+      DirectoryPage page = done(reader.fs.readDirectory(directory, cookie, 15));
+      assertThat(page.entries()).hasSizeLessThanOrEqualTo(15);
+      if (!all.addAll(page.entries())) {
+        return all;
+      }
+    }
+  }
+
+  private List<Long> inodes() {
+    return list().stream().map(e -> e.attributes().inode()).toList();
+  }
+
+  /** Reads the first two files, after which all others are open and prefetched. */
+  private List<Long> beginScan() {
+    List<Long> files = inodes();
+    readFile(files.get(0));
+    readFile(files.get(1));
+    return files;
+  }
+
+  @BeforeEach
+  void fillTheDirectory() {
+    server.start();
+    directory = done(other.fs.makeDirectory(ROOT, Name.of("d"), 0755, Caller.ROOT)).inode();
+    for (int i = 0; i < FILES; i++) {
+      create(other, "f" + i);
+    }
+    reader.fs.offerDelegations();
+    reader.fs.delegations().takeFor(reader);
+    done(reader.fs.getAttributes(ROOT));
+    pass(Duration.ofSeconds(1));
+  }
+
+  @Test
+  void listingADirectoryTwiceIsOneRequest() {
+    List<DirectoryEntry> first = list();
+
+    assertThat(list()).hasSize(FILES).isEqualTo(first);
+    assertThat(reader.count(VolumeCommand.ReadDirectory.class)).isOne();
+  }
+
+  @Test
+  void aListingShowsTheChangesOfBothMounts() {
+    list();
+
+    done(reader.fs.unlink(directory, Name.of("f0")));
+    assertThat(list()).hasSize(FILES - 1);
+    assertThat(reader.count(VolumeCommand.ReadDirectory.class)).as("after an own unlink").isOne();
+
+    create(reader, "own");
+    assertThat(list()).hasSize(FILES);
+
+    assertThat(result(reader.fs.lookup(directory, Name.of("new"))))
+        .isInstanceOf(Result.Failed.class);
+    create(other, "new");
+    assertThat(result(reader.fs.lookup(directory, Name.of("new")))).isInstanceOf(Result.Ok.class);
+    assertThat(list()).hasSize(FILES + 1);
+  }
+
+  @Test
+  void aListingShowsTheNewParentOfAMovedDirectory() {
+    long parent = done(reader.fs.makeDirectory(ROOT, Name.of("p"), 0755, Caller.ROOT)).inode();
+    done(reader.fs.lookup(ROOT, Name.of("d")));
+    list();
+
+    done(reader.fs.rename(ROOT, Name.of("d"), parent, Name.of("d"), RenameMode.REPLACE));
+
+    assertThat(done(reader.fs.readDirectory(directory, 0, 1)).parent()).isEqualTo(parent);
+  }
+
+  @Test
+  void onlyARepeatedMissInAListedDirectoryAsksTheMrc() {
+    list();
+
+    for (int lookups : List.of(0, 1, 1)) {
+      assertThat(result(reader.fs.lookup(directory, Name.of("no"))))
+          .isInstanceOf(Result.Failed.class);
+      assertThat(reader.count(VolumeCommand.Lookup.class)).isEqualTo(lookups);
+    }
+  }
+
+  @Test
+  void readingAllFilesTakesTwoOpensAndTwoFrames() {
+    for (long inode : inodes()) {
+      assertThat(readFile(inode)).hasSize(SIZE).containsOnly((byte) inode);
+    }
+
+    assertThat(reader.count(VolumeCommand.OpenFile.class)).isOne();
+    assertThat(reader.count(VolumeCommand.OpenFiles.class)).isOne();
+    assertThat(reader.frames).isEqualTo(2);
+  }
+
+  @Test
+  void opensWithoutReadsFetchNothing() {
+    inodes().forEach(inode -> done(reader.fs.release(open(reader, inode))));
+
+    assertThat(reader.frames).isZero();
+  }
+
+  @Test
+  void writesOfAnotherMountReplacePrefetchedContent() {
+    List<Long> files = beginScan();
+    long openBefore = open(reader, files.get(2));
+
+    overwrite(other, files.get(2), -1);
+    overwrite(other, files.get(3), -2);
+
+    assertThat(read(openBefore)).containsOnly(-1);
+    assertThat(readFile(files.get(3))).containsOnly(-2);
+  }
+
+  @Test
+  void ownWritesReplacePrefetchedContent() {
+    List<Long> files = beginScan();
+    long handle = open(reader, files.get(2));
+    write(reader, handle, -1);
+    assertThat(read(handle)).containsOnly(-1);
+
+    write(reader, handle, -2); // it writes alone now, and reports nothing
+
+    assertThat(read(handle)).containsOnly(-2);
+  }
+
+  @Test
+  void aFileThatAnotherMountUnlinksLivesUntilItIsClosed() {
+    long inode = beginScan().get(2);
+    Name name = list().get(2).name();
+    long handle = open(reader, inode);
+
+    done(other.fs.unlink(directory, name));
+    pass(Duration.ofSeconds(5));
+
+    assertThat(done(reader.fs.getAttributes(inode)).nlink()).isZero();
+    assertThat(read(handle)).containsOnly((byte) inode);
+    done(reader.fs.release(handle));
+    pass(Duration.ofSeconds(1));
+    assertThat(server.exists(inode)).isFalse();
+  }
+
+  @Test
+  void spareOpensThatNoProgramTakesAreGivenBack() {
+    long inode = beginScan().get(2);
+    done(other.fs.unlink(directory, list().get(2).name()));
+    assertThat(server.namespace.isOrphan(inode)).isTrue();
+
+    pass(Duration.ofSeconds(3));
+
+    assertThat(server.exists(inode)).isFalse();
+  }
+}
