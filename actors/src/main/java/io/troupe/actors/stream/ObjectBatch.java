@@ -106,16 +106,17 @@ public final class ObjectBatch {
   /** The memory for {@link #request}. It starts with the members; the reply overwrites them. */
   public MemorySegment encode() {
     ByteBuffer out = allocate(Math.max(requestBytes, replyBytes));
+    MemorySegment memory = MemorySegment.ofBuffer(out);
     out.putInt(requestBytes).putInt(members.size());
     for (Member m : members) {
       ObjectRequest r = m.request();
       out.put((byte) (m.isWrite() ? 1 : 0)).putLong(r.file().inode());
       out.putInt(r.lengthBytes()).putInt(r.truncateEpoch()).putInt(r.viewVersion());
       if (m.isWrite()) {
-        out.put(m.memory().asByteBuffer());
+        take(out, memory, r.lengthBytes()).copyFrom(m.memory());
       }
     }
-    return MemorySegment.ofBuffer(out.clear());
+    return memory;
   }
 
   /** The part of encoded memory that is sent. */
@@ -189,7 +190,8 @@ public final class ObjectBatch {
       }
       results.add(
           isServed
-              ? Optional.of(new Transfer(length, incarnation, m.isWrite() ? Transfer.SYNCED : epoch, rank))
+              ? Optional.of(
+                  new Transfer(length, incarnation, m.isWrite() ? Transfer.SYNCED : epoch, rank))
               : Optional.empty());
     }
     require(!in.hasRemaining(), "trailing bytes");

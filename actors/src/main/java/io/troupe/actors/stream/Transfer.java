@@ -21,7 +21,9 @@ public record Transfer(int bytes, long incarnation, long end, long rank) {
    * sync, which release 0.2 ignores.
    */
   public boolean isSynced(ObjectRequest request) {
-    return request.kind() == ObjectRequest.Kind.WRITE && request.append().isEmpty() && end == SYNCED;
+    return request.kind() == ObjectRequest.Kind.WRITE
+        && request.append().isEmpty()
+        && end == SYNCED;
   }
 
   /** By an OSD that takes no rewrites. */

@@ -8,6 +8,7 @@ import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.io.BatchingIo;
 import io.troupe.gateway.io.ObjectRange;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.journal.JournalFile;
@@ -227,7 +228,7 @@ public final class WriteBack {
       due = List.copyOf(lingering);
       lingering.clear();
     }
-    due.forEach(WriteSender::sendTail);
+    BatchingIo.together(() -> due.forEach(WriteSender::sendTail));
   }
 
   // ---- life cycle

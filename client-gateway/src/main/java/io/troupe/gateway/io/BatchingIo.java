@@ -20,6 +20,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Sends the small reads and writes that are issued {@linkplain #together together} as one {@link
@@ -27,6 +29,7 @@ import java.util.function.BooleanSupplier;
  * again by itself, so callers get the same results as without batches. Thread-safe.
  */
 public final class BatchingIo implements ObjectIo {
+  private static final Logger LOG = LoggerFactory.getLogger(BatchingIo.class);
   private static final ScopedValue<Map<Destination, List<Call>>> COLLECTED =
       ScopedValue.newInstance();
 
@@ -136,6 +139,9 @@ public final class BatchingIo implements ObjectIo {
                             r -> r.map(t -> batch.decodeReply(memory.asSlice(0, t.bytes())))))
             .whenComplete(
                 (result, failure) -> {
+                  if (failure != null) {
+                    LOG.warn("osd={} event=batch-failed cause=\"{}\"", osd, failure.toString());
+                  }
                   for (int i = 0; i < calls.size(); i++) {
                     Call call = calls.get(i);
                     if (result instanceof Result.Ok<List<Optional<Transfer>>>(var outcomes)

@@ -22,6 +22,7 @@ import io.troupe.gateway.content.Drain;
 import io.troupe.gateway.content.FileContent;
 import io.troupe.gateway.content.Flush;
 import io.troupe.gateway.content.OpenInode;
+import io.troupe.gateway.io.BatchingIo;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
@@ -499,12 +500,15 @@ public final class Opener implements NewOpens {
   @Override
   public CompletionStage<Result<Done>> dataSent(Collection<Long> inodes) {
     List<CompletionStage<Result<Done>>> drained = new ArrayList<>();
-    for (long inode : inodes) {
-      OpenInode open = handles.ofInode(inode);
-      if (open != null) {
-        drained.add(open.drain(Drain.PUBLISH));
-      }
-    }
+    BatchingIo.together(
+        () -> {
+          for (long inode : inodes) {
+            OpenInode open = handles.ofInode(inode);
+            if (open != null) {
+              drained.add(open.drain(Drain.PUBLISH));
+            }
+          }
+        });
     return Flush.together(drained);
   }
 

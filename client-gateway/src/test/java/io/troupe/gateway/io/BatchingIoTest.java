@@ -98,8 +98,7 @@ final class BatchingIoTest {
     BatchingIo.together(() -> write(12, 3));
 
     assertThat(frames).hasSize(2);
-    assertThat(results.stream().map(BatchingIoTest::isSynced))
-        .containsExactly(true, false, true);
+    assertThat(results.stream().map(BatchingIoTest::isSynced)).containsExactly(true, false, true);
   }
 
   @Test

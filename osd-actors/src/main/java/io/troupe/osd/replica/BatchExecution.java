@@ -11,12 +11,11 @@ import io.troupe.osd.store.Residence;
 import io.troupe.osd.store.StoreFailure;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -36,7 +35,7 @@ final class BatchExecution {
   private static final Logger LOG = LoggerFactory.getLogger(BatchExecution.class);
 
   /** The pause and the attempts that an entity grants an overloaded log. */
-  private static final long BUSY_RETRY_MILLIS = 50;
+  private static final Duration BUSY_RETRY = Duration.ofMillis(50);
 
   private static final int BUSY_TRIES = 60;
 
@@ -48,10 +47,15 @@ final class BatchExecution {
     }
   }
 
+  /** Runs work on a thread that may wait for the disk. */
+  interface Scheduler {
+    void after(Duration delay, Runnable work);
+  }
+
   private final FileObjects root;
   private final BatchTask task;
   private final BooleanSupplier serves;
-  private final Executor disk;
+  private final Scheduler disk;
   private final List<Optional<ObjectBatch.Served>> outcomes = new ArrayList<>();
 
   /**
@@ -61,7 +65,7 @@ final class BatchExecution {
    * @param serves whether this node may still answer for that store
    * @param disk continues after the commit
    */
-  BatchExecution(FileObjects root, BatchTask task, BooleanSupplier serves, Executor disk) {
+  BatchExecution(FileObjects root, BatchTask task, BooleanSupplier serves, Scheduler disk) {
     this.root = root;
     this.task = task;
     this.serves = serves;
@@ -152,7 +156,9 @@ final class BatchExecution {
         root.syncTogether(staged.stream().map(Staged::objects).toList());
     var unused =
         CompletableFuture.allOf(commits.toArray(CompletableFuture<?>[]::new))
-            .whenCompleteAsync((all, failure) -> committed(staged, commits, tries), disk);
+            .whenComplete(
+                (all, failure) ->
+                    disk.after(Duration.ZERO, () -> committed(staged, commits, tries)));
   }
 
   private void committed(List<Staged> staged, List<CompletableFuture<Void>> commits, int tries) {
@@ -180,8 +186,7 @@ final class BatchExecution {
     if (again.isEmpty()) {
       reply();
     } else {
-      CompletableFuture.delayedExecutor(BUSY_RETRY_MILLIS, TimeUnit.MILLISECONDS, disk)
-          .execute(() -> commit(again, tries - 1));
+      disk.after(BUSY_RETRY, () -> commit(again, tries - 1));
     }
   }
 

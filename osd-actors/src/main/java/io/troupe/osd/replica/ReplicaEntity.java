@@ -22,9 +22,11 @@ import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
@@ -230,7 +232,8 @@ public final class ReplicaEntity {
     }
     switch (command) {
       case ObjectTask t -> core.take(new ReplicaRequest.Transfer(t));
-      case BatchTask b -> disk.execute(new BatchExecution(objects, b, service::serves, disk)::run);
+      case BatchTask b ->
+          disk.execute(new BatchExecution(objects, b, service::serves, this::onDisk)::run);
       case ReplicaCommand.Sync s -> core.take(new ReplicaRequest.Sync(s.soon(), s.replyTo()::tell));
       case ReplicaCommand.Truncate t ->
           core.take(
@@ -277,6 +280,13 @@ public final class ReplicaEntity {
       case ReplicaCommand.Local other -> context.getLog().warn("event=unknown message={}", other);
     }
     return stopping && core.isAtRest() ? Behaviors.stopped() : Behaviors.same();
+  }
+
+  private void onDisk(Duration delay, Runnable work) {
+    (delay.isZero()
+            ? disk
+            : CompletableFuture.delayedExecutor(delay.toNanos(), TimeUnit.NANOSECONDS, disk))
+        .execute(work);
   }
 
   private void deleteOthers(ReplicaCommand.DeleteFiles command) {

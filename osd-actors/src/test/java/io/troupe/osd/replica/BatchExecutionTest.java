@@ -95,8 +95,10 @@ final class BatchExecutionTest {
 
   private CompletableFuture<Result<MemorySegment>> begin(ObjectBatch batch) {
     Answer answer = new Answer();
-    ObjectTask carrier = new ObjectTask(batch.request(), ObjectBatch.payloadOf(batch.encode()), answer);
-    new BatchExecution(root, new BatchTask(carrier, isPermitted), () -> serves, Runnable::run)
+    ObjectTask carrier =
+        new ObjectTask(batch.request(), ObjectBatch.payloadOf(batch.encode()), answer);
+    new BatchExecution(
+            root, new BatchTask(carrier, isPermitted), () -> serves, (delay, work) -> work.run())
         .run();
     return answer.reply;
   }
@@ -201,6 +203,18 @@ final class BatchExecutionTest {
     assertThat(write(3, 1)).allMatch(Optional::isEmpty);
 
     assertThat(stored(FIRST)).containsOnly(0);
+  }
+
+  @Test
+  void triesAgainWhileTheLogIsOverloaded() {
+    ObjectBatch batch = batch(ObjectRequest.Kind.WRITE, 3, 1);
+    var reply = begin(batch);
+    while (store.runSync()) {}
+
+    store.failHeld(StoreException.Kind.OVERLOADED);
+    settle();
+
+    assertThat(batch.decodeReply(reply.resultNow().orThrow())).allMatch(Optional::isPresent);
   }
 
   @Test

@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /** The write journals of one simulated machine, which outlive its processes. */
-final class MemoryJournals implements JournalStore {
+public final class MemoryJournals implements JournalStore {
   private final List<JournalFile> files = new ArrayList<>();
 
   private final class File implements JournalFile {

@@ -110,7 +110,7 @@ final class SimMount implements OuterCache {
               VOLUME,
               ports,
               mrc.of(VOLUME),
-              new StripedIo(new BoundedIo(ports, retry)),
+              new StripedIo(new BoundedIo(ports.batchingIo(), retry)),
               retry,
               session,
               events,

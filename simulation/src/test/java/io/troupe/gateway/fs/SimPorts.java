@@ -8,9 +8,11 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.stream.ObjectBatch;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.Transfer;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.io.BatchingIo;
 import io.troupe.gateway.io.ObjectIo;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.ports.NoCluster;
@@ -19,6 +21,7 @@ import io.troupe.mrc.volume.SimRefs;
 import io.troupe.simulation.SimEvents;
 import io.troupe.simulation.SimLink;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -200,11 +203,13 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
     CompletableFuture<Result<Transfer>> atOsd = new CompletableFuture<>();
     var unused = atOsd.thenAccept(replyTo(answer)::tell);
     events.after(limit, () -> atOsd.cancel(false));
-    boolean isRead = request.kind() == ObjectRequest.Kind.READ;
-    MemorySegment payload =
-        isRead
-            ? MemorySegment.NULL
-            : MemorySegment.ofArray(new byte[request.lengthBytes()]).copyFrom(memory);
+    MemorySegment sent =
+        switch (request.kind()) {
+          case READ -> MemorySegment.NULL;
+          case WRITE, PUNCH, SHOW -> memory;
+          case BATCH -> ObjectBatch.payloadOf(memory);
+        };
+    MemorySegment payload = MemorySegment.ofArray(sent.toArray(ValueLayout.JAVA_BYTE));
     send(
         false,
         () -> {
@@ -214,12 +219,32 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
               .ifPresent(
                   o -> o.transfer(request, payload, new TransferAnswer(request, memory, atOsd)));
         });
-    return answer.thenApply(
-        result -> {
-          if (!isRead && result instanceof Result.Ok<Transfer>) {
-            nameOrder.acknowledged(request.file().inode());
-          }
-          return result;
-        });
+    return answer;
+  }
+
+  /** The client's way to the OSDs: it forms batches, and reports each acknowledged write. */
+  ObjectIo batchingIo() {
+    ObjectIo batching = new BatchingIo(this, () -> true, this);
+    return new ObjectIo() {
+      @Override
+      public CompletionStage<Result<Transfer>> transfer(
+          OsdId osd, ObjectRequest request, MemorySegment memory, Duration patience) {
+        return batching
+            .transfer(osd, request, memory, patience)
+            .thenApply(
+                result -> {
+                  if (request.kind() != ObjectRequest.Kind.READ
+                      && result instanceof Result.Ok<Transfer>) {
+                    nameOrder.acknowledged(request.file().inode());
+                  }
+                  return result;
+                });
+      }
+
+      @Override
+      public boolean isThere(OsdId osd) {
+        return batching.isThere(osd);
+      }
+    };
   }
 }

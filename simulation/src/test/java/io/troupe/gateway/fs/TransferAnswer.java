@@ -34,10 +34,12 @@ record TransferAnswer(
 
   @Override
   public void read(MemorySegment bytes, long incarnation, int truncateEpoch, long rank) {
-    if (request.kind() == ObjectRequest.Kind.READ && !to.isDone()) {
+    if (bytes.byteSize() > 0 && !to.isDone()) {
       memory.copyFrom(bytes);
     }
-    to.complete(Result.ok(new Transfer(request.lengthBytes(), incarnation, truncateEpoch, rank)));
+    int length =
+        request.kind() == ObjectRequest.Kind.BATCH ? (int) bytes.byteSize() : request.lengthBytes();
+    to.complete(Result.ok(new Transfer(length, incarnation, truncateEpoch, rank)));
   }
 
   @Override

@@ -205,7 +205,10 @@ final class DelegationSim implements SimMrc.Cluster {
   private CompletionStage<?> list(DelegatedMount mount) {
     List<Consumer<Integer>> looks =
         IntStream.range(0, NAMES.size())
-            .mapToObj(i -> history.begin(mount.toString(), new SharedState.Op(SharedState.Kind.LOOK, i, 0)))
+            .mapToObj(
+                i ->
+                    history.begin(
+                        mount.toString(), new SharedState.Op(SharedState.Kind.LOOK, i, 0)))
             .toList();
     return mount
         .list()

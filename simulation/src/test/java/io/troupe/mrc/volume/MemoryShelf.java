@@ -20,11 +20,22 @@ public final class MemoryShelf implements BacklogShelf, BacklogFile.Codec {
   private final List<Deferred> changes = new ArrayList<>();
   private final List<Entry> all = new ArrayList<>();
 
+  private final int words;
+
+  /** Has room for 21 changes, so it wraps and is full at times. */
+  public MemoryShelf() {
+    this(50);
+  }
+
+  MemoryShelf(int words) {
+    this.words = words;
+  }
+
   @Override
   public Optional<Entry> begin(int partition, long holder) {
-    // Room for 21: it wraps, and is full at times.
     all.add(
-        new Kept(partition, BacklogFile.begin(MemorySegment.ofArray(new long[50]), this, holder)));
+        new Kept(
+            partition, BacklogFile.begin(MemorySegment.ofArray(new long[words]), this, holder)));
     return Optional.of(all.getLast());
   }
 

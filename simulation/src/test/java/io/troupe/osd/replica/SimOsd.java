@@ -25,6 +25,8 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +61,11 @@ public final class SimOsd {
 
   /** How often its machine was started. */
   private int boots;
+
+  private int crashes;
+
+  /** Batches that wait for their commit, and own files until then. */
+  private int batches;
 
   private boolean restarts;
   private boolean works;
@@ -111,6 +118,9 @@ public final class SimOsd {
     private int timers;
     private boolean stopping;
 
+    /** Why the file could not be opened. */
+    private Errno refusal = Errno.EIO;
+
     Replica(FileId file) {
       this.file = file;
     }
@@ -130,6 +140,7 @@ public final class SimOsd {
         core = new ReplicaCore(objects, SETTINGS, new Around(this, life), rules);
       } catch (StoreFailure e) {
         // As an entity that could not read its state, it refuses what comes.
+        refusal = e.errno() == Errno.EBUSY ? Errno.EBUSY : Errno.EIO;
       }
       store.hold(true);
       if (core != null) {
@@ -239,7 +250,7 @@ public final class SimOsd {
       return;
     }
     replicas.values().forEach(Replica::leaveIfAtRest);
-    if (restarts && replicas.values().stream().allMatch(r -> r.core == null)) {
+    if (restarts && batches == 0 && replicas.values().stream().allMatch(r -> r.core == null)) {
       restarts = false;
       try {
         store.stop();
@@ -287,7 +298,7 @@ public final class SimOsd {
       replica.begin();
     }
     if (replica.core == null) {
-      request.refuse(Errno.EIO, "the replica cannot be read");
+      request.refuse(replica.refusal, "the replica cannot be read");
     } else {
       replica.core.take(request);
     }
@@ -295,7 +306,49 @@ public final class SimOsd {
   }
 
   public void transfer(ObjectRequest request, MemorySegment payload, Responder answer) {
-    take(request.file(), new ReplicaRequest.Transfer(new ObjectTask(request, payload, answer)));
+    ObjectTask task = new ObjectTask(request, payload, answer);
+    if (request.kind() != ObjectRequest.Kind.BATCH) {
+      take(request.file(), new ReplicaRequest.Transfer(task));
+    } else if (!restarts) {
+      serveBatch(task);
+    }
+  }
+
+  private void serveBatch(ObjectTask carrier) {
+    Replica root = replicas.computeIfAbsent(carrier.request().file(), Replica::new);
+    if (root.objects == null) {
+      root.begin();
+    }
+    FileObjects objects = root.objects;
+    if (objects == null) {
+      carrier.answer().failed(root.refusal, "the replica cannot be read");
+    } else {
+      int life = crashes;
+      AtomicBoolean isOver = new AtomicBoolean();
+      BooleanSupplier replies = // the last thing that a batch asks
+          () -> {
+            isOver.set(true);
+            return true;
+          };
+      BatchExecution.Scheduler disk =
+          (delay, work) ->
+              events.after(
+                  delay,
+                  () -> {
+                    if (life == crashes) {
+                      work.run();
+                      batches -= isOver.get() ? 1 : 0;
+                      goOn();
+                    }
+                  });
+      if (carrier.answer().begin()) {
+        store.hold(false); // a new file may have to be noted first
+        new BatchExecution(objects, new BatchTask(carrier, member -> true), replies, disk).run();
+        store.hold(true);
+        batches += isOver.get() ? 0 : 1;
+      }
+    }
+    goOn();
   }
 
   public void tell(FileId file, ReplicaCommand command) {
@@ -332,6 +385,8 @@ public final class SimOsd {
 
   private void crash(boolean losesPower) {
     restarts = false;
+    crashes++;
+    batches = 0;
     events.lost();
     replicas.values().forEach(Replica::forget);
     try {

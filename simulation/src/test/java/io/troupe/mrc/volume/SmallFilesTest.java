@@ -27,7 +27,9 @@ import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.gateway.content.KeptMemory;
 import io.troupe.gateway.delegation.OuterCache;
+import io.troupe.gateway.fs.MemoryJournals;
 import io.troupe.gateway.fs.OpenedFile;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.gateway.io.BatchingIo;
@@ -39,7 +41,7 @@ import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.ports.NoCluster;
 import io.troupe.simulation.SimEvents;
 import java.lang.foreign.MemorySegment;
-import java.nio.ByteOrder;
+import java.lang.foreign.ValueLayout;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -47,6 +49,7 @@ import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -57,10 +60,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Counts the requests of a mount that lists a directory and reads its files, and checks what it
+ * Counts the requests of a mount that writes, lists and reads many small files, and checks what it
  * sees while another mount changes them. The client and the MRC are real; the OSD is a map.
  */
-final class DirectoryScanTest {
+final class SmallFilesTest {
   private static final long ROOT = FileId.ROOT_INODE;
   private static final int FILES = 40;
   private static final int SIZE = 1_000;
@@ -72,8 +75,12 @@ final class DirectoryScanTest {
 
   private final SimEvents events = new SimEvents(1);
   private final SimMrc server =
-      new SimMrc(events, new VolumePolicy(STRIPING, 0755, 0, 0), (inode, replicas) -> Result.ok(XLOCS),
-          EnumSet.allOf(io.troupe.mrc.delegation.Rule.class), new SimMrc.Cluster() {
+      new SimMrc(
+          events,
+          new VolumePolicy(STRIPING, 0755, 0, 0),
+          (inode, replicas) -> Result.ok(XLOCS),
+          EnumSet.allOf(io.troupe.mrc.delegation.Rule.class),
+          new SimMrc.Cluster() {
             @Override
             public void tellReplica(OsdId osd, FileId file, ReplicaCommand delete) {}
           });
@@ -86,6 +93,7 @@ final class DirectoryScanTest {
     final List<Class<?>> requests = new ArrayList<>();
     final VolumeFileSystem fs;
     int frames;
+    int syncs;
 
     Mount(String name) {
       Retry retry = new Retry(events, Duration.ofSeconds(30));
@@ -97,7 +105,8 @@ final class DirectoryScanTest {
               new StripedIo(new BoundedIo(new BatchingIo(this, () -> true, events), retry)),
               retry,
               SimRefs.session(name, event -> events.within(1, () -> heard(event))),
-              events);
+              events,
+              new KeptMemory(32 << 20, retry.limit(), events));
     }
 
     private void heard(SessionEvent event) {
@@ -128,6 +137,7 @@ final class DirectoryScanTest {
     public <T> CompletionStage<Result<T>> askReplica(
         OsdId osd, FileId file, Function<ActorRef<Result<T>>, ReplicaCommand> command) {
       CompletableFuture<Result<T>> answer = new CompletableFuture<>();
+      syncs++;
       ((ReplicaCommand.Sync) command.apply(SimRefs.to(answer::complete)))
           .replyTo()
           .tell(Result.ok(new Synced(1, 1)));
@@ -162,11 +172,10 @@ final class DirectoryScanTest {
 
   private int carryOut(ObjectRequest request, MemorySegment memory) {
     if (request.kind() == ObjectRequest.Kind.BATCH) {
-      int length = memory.asByteBuffer().order(ByteOrder.LITTLE_ENDIAN).getInt();
       MemorySegment reply =
           ObjectBatch.encodeReply(
-              ObjectBatch.decode(request, memory.asSlice(0, length)).members().stream()
-                  .map(m -> Optional.of(new ObjectBatch.Served(1, 0, 0, object(m.request()))))
+              ObjectBatch.decode(request, ObjectBatch.payloadOf(memory)).members().stream()
+                  .map(m -> Optional.of(serve(m)))
                   .toList());
       memory.copyFrom(reply);
       return (int) reply.byteSize();
@@ -177,6 +186,14 @@ final class DirectoryScanTest {
       object(request).copyFrom(memory);
     }
     return request.lengthBytes();
+  }
+
+  private ObjectBatch.Served serve(ObjectBatch.Member member) {
+    MemorySegment object = object(member.request());
+    if (member.isWrite()) {
+      object.copyFrom(member.memory());
+    }
+    return new ObjectBatch.Served(1, 0, 0, member.isWrite() ? MemorySegment.NULL : object);
   }
 
   private MemorySegment object(ObjectRequest request) {
@@ -269,6 +286,34 @@ final class DirectoryScanTest {
     reader.fs.delegations().takeFor(reader);
     done(reader.fs.getAttributes(ROOT));
     pass(Duration.ofSeconds(1));
+  }
+
+  @Test
+  void aHundredNewFilesTakeAFewFramesAndNoSync() {
+    reader.fs.keepBacklogsIn(new MemoryShelf(4096), true);
+    reader.fs.keepWritesIn(new MemoryJournals(), true);
+    list();
+    for (int i = 0; i < 20; i++) { // write-back begins after some changes in a row
+      create(reader, "first" + i);
+    }
+    pass(Duration.ofMillis(100));
+    reader.frames = 0;
+    reader.syncs = 0;
+
+    for (int i = 0; i < 100; i++) {
+      create(reader, "new" + i);
+    }
+    pass(Duration.ofMillis(100));
+
+    assertThat(reader.frames).isBetween(1, 5);
+    assertThat(reader.syncs).isZero();
+    assertThat(inodes())
+        .hasSize(FILES + 120)
+        .allSatisfy(
+            inode ->
+                assertThat(
+                        Objects.requireNonNull(objects.get(inode)).toArray(ValueLayout.JAVA_BYTE))
+                    .containsOnly(inode.byteValue()));
   }
 
   @Test
