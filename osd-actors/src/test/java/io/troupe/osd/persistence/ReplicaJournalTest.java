@@ -159,6 +159,23 @@ final class ReplicaJournalTest {
     assertThat(count("set-4.osd.object")).isEqualTo(1);
   }
 
+  /** Sets are opened and closed on the plugin's read dispatcher, and may occupy all its threads. */
+  @Test
+  void aSuccessorThatWaitsForItsPredecessorNeedsNoOtherThread() throws Exception {
+    SetLog log = new SetLog(6);
+    Records replaced = journal.ofSet(6, log);
+    var unused = replaced.commit(put(replaced, 0), Durability.SYNC);
+    Records current = journal.ofSet(6, log);
+    CompletionStage<Long> commit = current.commit(put(current, 1), Durability.SYNC);
+
+    log.accept();
+
+    Proposed next = log.next();
+    assertThat(next.proposer()).isSameAs(Thread.currentThread());
+    next.done().complete(0L);
+    assertThat(await(commit)).isEqualTo(2);
+  }
+
   @Test
   void aRevisionOfAnotherMasterMakesClientsRetry() throws Exception {
     SetLog log = new SetLog(5);
@@ -204,7 +221,7 @@ final class ReplicaJournalTest {
     return records;
   }
 
-  private record Proposed(WriteBatch batch, CompletableFuture<Long> done) {}
+  private record Proposed(WriteBatch batch, Thread proposer, CompletableFuture<Long> done) {}
 
   /** The log of a set, whose proposals wait until the test decides them. */
   private static final class SetLog implements Records {
@@ -227,7 +244,7 @@ final class ReplicaJournalTest {
 
     @Override
     public CompletionStage<Long> commit(WriteBatch batch, Durability durability) {
-      Proposed proposed = new Proposed(batch, new CompletableFuture<>());
+      Proposed proposed = new Proposed(batch, Thread.currentThread(), new CompletableFuture<>());
       proposals.add(proposed);
       return proposed.done();
     }

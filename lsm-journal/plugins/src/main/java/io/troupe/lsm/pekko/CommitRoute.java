@@ -41,7 +41,9 @@ public interface CommitRoute {
   /**
    * Whether the plugin reads this route's durable states on the calling thread instead of on its
    * read dispatcher. That saves a thread switch before each write. It suits a few states that are
-   * written so often that they stay in memory.
+   * written so often that they stay in memory. Such a route never needs a thread of that
+   * dispatcher: a request that waits for an earlier one continues on the thread that completes the
+   * earlier one.
    */
   default boolean readsStateInline() {
     return false;

@@ -77,6 +77,11 @@ final class Routes {
     return before.over;
   }
 
+  /** Whether the id has a route that {@linkplain CommitRoute#readsStateInline reads inline}. */
+  boolean readsStateInline(String id) {
+    return byPersistenceId.apply(id).filter(CommitRoute::readsStateInline).isPresent();
+  }
+
   /**
    * The route of an id; empty when its changes are for this store. To be asked before anything is
    * read of what the changes rest on.

@@ -14,7 +14,6 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.BiFunction;
-import java.util.function.Supplier;
 import org.apache.pekko.persistence.state.exception.DeleteRevisionException;
 
 /**
@@ -26,6 +25,8 @@ import org.apache.pekko.persistence.state.exception.DeleteRevisionException;
  * commit, in the id's turn: a {@link CommitRoute} takes no batch that expects something.
  */
 final class States {
+  private static final Executor INLINE = Runnable::run;
+
   private final Store store;
   private final StateIndices indices;
   private final StateFormat format;
@@ -63,15 +64,16 @@ final class States {
   CompletionStage<Stored> get(String id) {
     return turns.take(
         id,
+        executorOf(id),
         () -> {
           Optional<CommitRoute> route = routes.of(id);
-          return reading(route, () -> read(id, route));
+          return CompletableFuture.supplyAsync(() -> read(id, route), executorOf(id));
         });
   }
 
-  private <T> CompletionStage<T> reading(Optional<CommitRoute> route, Supplier<T> read) {
-    boolean inline = route.isPresent() && route.get().readsStateInline();
-    return CompletableFuture.supplyAsync(read, inline ? Runnable::run : blocking);
+  /** Runs the reads of an id, and its turns that had to wait. */
+  private Executor executorOf(String id) {
+    return work -> (routes.readsStateInline(id) ? INLINE : blocking).execute(work);
   }
 
   private Index indexOf(Optional<CommitRoute> route) {
@@ -162,6 +164,7 @@ final class States {
       String id, BiFunction<Optional<CommitRoute>, Head, CompletionStage<Void>> write) {
     return turns.take(
         id,
+        executorOf(id),
         () ->
             routes.write(
                 id,
@@ -169,7 +172,9 @@ final class States {
                   Optional<Head> known = route.isPresent() ? Optional.empty() : heads.get(id);
                   return known
                       .map(head -> (CompletionStage<Head>) CompletableFuture.completedFuture(head))
-                      .orElseGet(() -> reading(route, () -> head(id, route)))
+                      .orElseGet(
+                          () ->
+                              CompletableFuture.supplyAsync(() -> head(id, route), executorOf(id)))
                       .thenCompose(head -> write.apply(route, head));
                 }));
   }

@@ -21,6 +21,11 @@ final class Turns {
   }
 
   <T> CompletionStage<T> take(String id, Supplier<CompletionStage<T>> turn) {
+    return take(id, executor, turn);
+  }
+
+  /** As {@link #take(String, Supplier)}, with the executor that starts a turn that had to wait. */
+  <T> CompletionStage<T> take(String id, Executor afterWait, Supplier<CompletionStage<T>> turn) {
     CompletableFuture<T> mine = new CompletableFuture<>();
     CompletableFuture<?> before;
     synchronized (last) {
@@ -29,7 +34,7 @@ final class Turns {
     CompletionStage<T> outcome =
         before == null
             ? CompletableFuture.completedFuture(id).thenCompose(x -> turn.get())
-            : before.handle((x, failure) -> id).thenComposeAsync(x -> turn.get(), executor);
+            : before.handle((x, failure) -> id).thenComposeAsync(x -> turn.get(), afterWait);
     outcome.whenComplete(
         (value, failure) -> {
           synchronized (last) {
