@@ -82,9 +82,14 @@ final class Admitted implements Responder {
     return !dropIfLate() && state.compareAndSet(State.WAITS, State.BEGUN);
   }
 
+  @Override
+  public boolean isLate() {
+    return rules.keep(Rules.Rule.DEADLINE) && clock.getAsLong() - beginBy > 0;
+  }
+
   /** Answers it unless it was begun in time; whether it is late. */
   boolean dropIfLate() {
-    boolean late = rules.keep(Rules.Rule.DEADLINE) && clock.getAsLong() - beginBy > 0;
+    boolean late = isLate();
     if (late) {
       drop("the OSD did not come to it in time");
     }

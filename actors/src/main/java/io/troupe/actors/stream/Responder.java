@@ -16,6 +16,13 @@ public interface Responder {
   boolean begin();
 
   /**
+   * Whether the deadline for {@link #begin} has passed. A request with many parts asks for each.
+   */
+  default boolean isLate() {
+    return false;
+  }
+
+  /**
    * Success; the bytes are copied before it returns.
    *
    * @param incarnation of the replica that carried the request out, which a later sync has to have,

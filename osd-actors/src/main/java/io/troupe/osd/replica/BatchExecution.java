@@ -109,7 +109,7 @@ final class BatchExecution {
       FileObjects objects = owned.get();
       if (!member.isWrite()) {
         outcomes.set(index, Optional.of(read(objects, request.lengthBytes())));
-      } else if (objects.note().isEmpty() && !objects.hasLostWrites()) {
+      } else if (mayWrite(objects)) {
         staged.add(write(index, objects, member.memory()));
         owned = Optional.empty();
       }
@@ -118,6 +118,16 @@ final class BatchExecution {
     } finally {
       owned.ifPresent(FileObjects::leave);
     }
+  }
+
+  /**
+   * Earlier members may have waited for the disk. After the deadline the writer's lease may be
+   * over, and another client may have read this file.
+   */
+  private boolean mayWrite(FileObjects objects) {
+    return objects.note().isEmpty()
+        && !objects.hasLostWrites()
+        && !task.carrier().answer().isLate();
   }
 
   private static boolean isPlain(FileObjects objects, ObjectRequest request) {

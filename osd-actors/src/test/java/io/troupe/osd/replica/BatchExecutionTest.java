@@ -38,6 +38,7 @@ final class BatchExecutionTest {
   private final FileObjects root;
   private Predicate<ObjectRequest> isPermitted = request -> true;
   private boolean serves = true;
+  private boolean isLate;
 
   BatchExecutionTest() throws IOException, StoreFailure {
     store.hold(false); // an open waits for the note of a new inode number
@@ -69,12 +70,17 @@ final class BatchExecutionTest {
     return batch;
   }
 
-  private static final class Answer implements Responder {
+  private final class Answer implements Responder {
     final CompletableFuture<Result<MemorySegment>> reply = new CompletableFuture<>();
 
     @Override
     public boolean begin() {
       return true;
+    }
+
+    @Override
+    public boolean isLate() {
+      return isLate;
     }
 
     @Override
@@ -172,6 +178,19 @@ final class BatchExecutionTest {
     assertThat(write(3, 1)).allMatch(Optional::isEmpty);
 
     assertThat(stored(FIRST)).isEqualTo(content(FIRST, 2));
+  }
+
+  @Test
+  void beginsNoWriteAfterTheDeadline() throws StoreFailure {
+    isPermitted =
+        request -> {
+          isLate = request.file().inode() > FIRST; // the first member has waited for the disk
+          return true;
+        };
+
+    assertThat(write(3, 1).stream().map(Optional::isPresent)).containsExactly(true, false, false);
+
+    assertThat(stored(FIRST + 1)).containsOnly(0);
   }
 
   @Test
