@@ -127,11 +127,23 @@ final class HeldCache {
         : inode;
   }
 
-  /** A page of a listing, if all that it shows is held. */
-  Optional<DirectoryPage> page(long directory, long afterCookie, int maxEntries) {
+  /**
+   * A page of a listing, if all that it shows is held.
+   *
+   * @param isInTerm whether the term with an inode's partition lasts; an entry may be in another
+   *     partition than its directory
+   */
+  Optional<DirectoryPage> page(
+      long directory, long afterCookie, int maxEntries, LongPredicate isInTerm) {
     return listing(directory)
-        .filter(l -> !stamps.isChanging(directory))
-        .flatMap(l -> l.page(afterCookie, maxEntries, n -> entry(directory, n), this::attributes));
+        .filter(l -> !stamps.isChanging(directory) && isInTerm.test(directory))
+        .flatMap(
+            l ->
+                l.page(
+                    afterCookie,
+                    maxEntries,
+                    n -> entry(directory, n),
+                    inode -> attributes(inode).filter(a -> isInTerm.test(inode))));
   }
 
   /** A change of an unknown inode may have moved the directory, and with it "..". */

@@ -127,9 +127,7 @@ public final class Holder implements Delegations {
   /** A page of a listing, if all that it shows is held. */
   public Optional<DirectoryPage> page(long directory, long afterCookie, int maxEntries) {
     synchronized (cache) {
-      return leftNanos(directory) > 0
-          ? cache.page(directory, Math.max(0, afterCookie), maxEntries)
-          : Optional.empty();
+      return cache.page(directory, Math.max(0, afterCookie), maxEntries, i -> leftNanos(i) > 0);
     }
   }
 
