@@ -72,18 +72,16 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
   }
 
   /**
-   * The shelf of a client with that grant. The changes of a restricted key have the key's user
-   * numbers and need its reservations, so only a mount with the same grant may hand them over.
+   * The id in the file names of a client with that grant. The changes of a restricted key have the
+   * key's user numbers and need its reservations, so only a mount with the same grant may replay
+   * them, and the writes that belong to them.
    */
-  public static BacklogDirectory of(
-      Path directory, VolumeId volume, Optional<Grant> grant, KryoSerializer serializer) {
-    VolumeId name =
-        grant
-            .filter(Grant::isLimited)
-            .map(g -> (volume + " " + g.words()).getBytes(StandardCharsets.UTF_8))
-            .map(bytes -> new VolumeId(UUID.nameUUIDFromBytes(bytes)))
-            .orElse(volume);
-    return new BacklogDirectory(directory, name, serializer);
+  public static VolumeId idFor(VolumeId volume, Optional<Grant> grant) {
+    return grant
+        .filter(Grant::isLimited)
+        .map(g -> (volume + " " + g.words()).getBytes(StandardCharsets.UTF_8))
+        .map(bytes -> new VolumeId(UUID.nameUUIDFromBytes(bytes)))
+        .orElse(volume);
   }
 
   @Override

@@ -67,6 +67,8 @@ import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import io.troupe.gateway.journal.JournalDirectory;
+import io.troupe.gateway.journal.JournalStore;
 
 /**
  * A client of a Troupe cluster: makes, lists and opens volumes. Asynchronous and thread-safe;
@@ -493,7 +495,12 @@ public final class TroupeClient implements AutoCloseable {
 
   /** For {@link VolumeFileSystem#keepBacklogsIn}: files in a local directory. */
   public BacklogShelf shelf(VolumeId volume, Path directory) {
-    return BacklogDirectory.of(directory, volume, cluster.grant(), KryoSerializer.of(system.get()));
+    return new BacklogDirectory(directory, BacklogDirectory.idFor(volume, cluster.grant()), KryoSerializer.of(system.get()));
+  }
+
+  /** For {@link VolumeFileSystem#keepWritesIn}: files in a local directory. */
+  public JournalStore journals(VolumeId volume, Path directory) {
+    return new JournalDirectory(directory, BacklogDirectory.idFor(volume, cluster.grant()));
   }
 
   private synchronized VolumeFileSystem fileSystem(VolumeRecord v, Consistency consistency) {

@@ -83,7 +83,7 @@ final class MountCommand implements Callable<Integer> {
       fs.keepBacklogsIn(
           troupe.client().shelf(fs.volume(), backlogs), config.getBoolean("troupe.fuse.defer"));
       fs.keepWritesIn(
-          new JournalDirectory(backlogs, fs.volume()), config.getBoolean("troupe.fuse.write-back"));
+          troupe.client().journals(fs.volume(), backlogs), config.getBoolean("troupe.fuse.write-back"));
       FuseSettings settings = FuseSettings.parse(config.getConfig("troupe.fuse"), volume);
       try (FuseMount mount =
           kept.isPresent()
