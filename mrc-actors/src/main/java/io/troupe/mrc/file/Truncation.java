@@ -92,11 +92,43 @@ record Truncation(FileId file, Peers peers, Duration timeout) {
   }
 
   private CompletionStage<Result<FileDescription>> ifAllAnswer(Result<FileDescription> found) {
-    return found instanceof Result.Ok<FileDescription>(FileDescription d)
-        ? cut(d, new PendingCut(NO_EPOCH, 0))
-            .thenApply(
-                failure -> failure.<Result<FileDescription>>map(Result.Failed::as).orElse(found))
-        : CompletableFuture.completedFuture(found);
+    if (!(found instanceof Result.Ok<FileDescription>(FileDescription d))) {
+      return CompletableFuture.completedFuture(found);
+    }
+    return (d.pendingCut().isPresent() ? settle(d, d.pendingCut().get()) : probe(d))
+        .thenApply(
+            failure -> failure.<Result<FileDescription>>map(Result.Failed::as).orElse(found));
+  }
+
+  private CompletionStage<Optional<Result.Failed<Done>>> probe(FileDescription d) {
+    return cut(d, new PendingCut(NO_EPOCH, 0));
+  }
+
+  /**
+   * Repeats a pending cut and clears it, before a new truncate inherits its size. The record may be
+   * stale: a crash of the MRC can lose the end of a cut, after which clients have written and synced
+   * behind it. Only a cut that an OSD refuses is known to be unfinished, and stays.
+   */
+  private CompletionStage<Optional<Result.Failed<Done>>> settle(FileDescription d, PendingCut cut) {
+    return cut(d, cut)
+        .thenCompose(
+            failure -> {
+              if (failure.isEmpty()) {
+                return end(cut)
+                    .thenApply(
+                        ended ->
+                            ended instanceof Result.Failed<Attributes> f
+                                ? Optional.of(f.<Done>as())
+                                : Optional.empty());
+              }
+              return failure.get().errno() == Errno.EAGAIN
+                  ? CompletableFuture.completedFuture(failure)
+                  : probe(d);
+            });
+  }
+
+  private CompletionStage<Result<Attributes>> end(PendingCut cut) {
+    return askVolume(r -> new VolumeCommand.EndTruncate(file.inode(), cut.truncateEpoch(), r));
   }
 
   private CompletionStage<Result<FileDescription>> note(FileCommand.Truncate t, boolean repeats) {
@@ -181,9 +213,7 @@ record Truncation(FileId file, Peers peers, Duration timeout) {
     if (failure.isPresent()) {
       return failure.get().as();
     }
-    var unused =
-        this.<Attributes>askVolume(
-            r -> new VolumeCommand.EndTruncate(file.inode(), cut.truncateEpoch(), r));
+    var unused = end(cut);
     return Result.ok(new FileDescription(d.attributes(), d.xlocs(), Optional.empty()));
   }
 

@@ -566,6 +566,43 @@ final class FileEntityTest {
     end(1, 100);
   }
 
+  /** The Volume would otherwise cut at the old size, and with it all that was written since. */
+  @Test
+  void aTruncateFirstClearsACutWhoseEndTheMrcHasLost() {
+    truncate(100);
+    describe(toCut(700, 1, 0));
+    cut(1, 0, DONE, DONE);
+    end(1, 700);
+    begin(100, toCut(100, 2, 100));
+    cut(2, 100, DONE, DONE);
+
+    assertThat(answer()).isEqualTo(described(100, 2));
+    end(2, 100);
+  }
+
+  @Test
+  void aTruncateReplacesACutThatAnOsdRefuses() {
+    truncate(100);
+    describe(toCut(700, 1, 0));
+    cut(1, 0, DONE, Result.failed(Errno.ENOSPC, "disk"));
+    cut(0, 0, DONE, DONE);
+    begin(100, toCut(100, 2, 0));
+    cut(2, 0, DONE, DONE);
+
+    assertThat(answer()).isEqualTo(described(100, 2));
+    end(2, 100);
+  }
+
+  @Test
+  void aTruncateWaitsWhileAPendingCutCannotBeConfirmed() {
+    truncate(100);
+    describe(toCut(700, 1, 0));
+    cut(1, 0, DONE, Result.failed(Errno.EBUSY, "away"));
+
+    failsWith(Errno.EAGAIN);
+    notReleased();
+  }
+
   @Test
   void aTruncateThatIsRefusedCutsNothing() {
     truncate(-1);
