@@ -22,16 +22,16 @@ import java.util.function.Supplier;
  */
 record AttributeCalls(
     HeldReads reads, ChangeCalls changes, Handles files, FileContent content, Flush flush) {
-  CompletionStage<Result<Attributes>> overlaid(CompletionStage<Result<Attributes>> s) {
-    return s.thenApply(r -> r.map(files::overlay));
+  CompletionStage<Result<Attributes>> overlaid(Supplier<CompletionStage<Result<Attributes>>> ask) {
+    return files.overlaid(ask, (attributes, overlay) -> overlay.apply(attributes));
   }
 
   CompletionStage<Result<Attributes>> lookup(long parent, Name name) {
-    return overlaid(reads.lookup(parent, name));
+    return overlaid(() -> reads.lookup(parent, name));
   }
 
   CompletionStage<Result<Attributes>> get(long inode) {
-    Supplier<CompletionStage<Result<Attributes>>> ask = () -> overlaid(reads.attributes(inode));
+    Supplier<CompletionStage<Result<Attributes>>> ask = () -> overlaid(() -> reads.attributes(inode));
     OpenInode open = files.ofInode(inode);
     return open == null ? ask.get() : content.attributes(open, ask);
   }
@@ -39,7 +39,7 @@ record AttributeCalls(
   CompletionStage<Result<Attributes>> set(long inode, AttributeChange change, Memo memo) {
     OpenInode open = files.ofInode(inode);
     if (open == null || (change.mtime().isEmpty() && change.mode().isEmpty())) {
-      return overlaid(changes.setAttributes(inode, change, memo));
+      return overlaid(() -> changes.setAttributes(inode, change, memo));
     }
     // In turn with reports of the file: one that was begun before must not undo the time, or take a
     // privilege away that is set after the writes, behind our back.

@@ -1,5 +1,6 @@
 package io.troupe.gateway.fs;
 
+import java.util.function.UnaryOperator;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -45,22 +46,21 @@ record NameCalls(
 
   CompletionStage<Result<DirectoryPage>> readDirectory(
       long inode, long afterCookie, int maxEntries) {
-    CompletionStage<Result<DirectoryPage>> page = reads.list(inode, afterCookie, maxEntries);
-    page =
-        page.thenCompose(
+    return files
+        .overlaid(() -> reads.list(inode, afterCookie, maxEntries), NameCalls::overlay)
+        .thenCompose(
             r ->
                 r instanceof Result.Ok<DirectoryPage>(DirectoryPage p)
                         && p.entries().isEmpty()
                         && !p.last()
                     ? readDirectory(inode, p.next(), maxEntries) // all of them have just gone
                     : CompletableFuture.completedFuture(r));
-    return files.isEmpty() ? page : page.thenApply(r -> r.map(this::overlay));
   }
 
-  private DirectoryPage overlay(DirectoryPage page) {
+  private static DirectoryPage overlay(DirectoryPage page, UnaryOperator<Attributes> overlay) {
     List<DirectoryEntry> entries = new ArrayList<>(page.entries().size());
     for (DirectoryEntry e : page.entries()) {
-      entries.add(new DirectoryEntry(e.name(), e.cookie(), files.overlay(e.attributes())));
+      entries.add(new DirectoryEntry(e.name(), e.cookie(), overlay.apply(e.attributes())));
     }
     return new DirectoryPage(entries, page.parent(), page.last(), page.next());
   }

@@ -498,7 +498,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Attributes>> link(long inode, long newParent, Name newName) {
-    return attributes.overlaid(changes.link(inode, newParent, newName));
+    return attributes.overlaid(() -> changes.link(inode, newParent, newName));
   }
 
   @Override

@@ -1,23 +1,28 @@
 package io.troupe.gateway.opens;
 
+import java.util.function.UnaryOperator;
+import java.util.Optional;
+import io.troupe.actors.fs.Attributes;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * Files of which this client forgot what it knew while somebody was opening one. The MRC may have
- * answered the open before it learnt how far the last writes reach. Thread-safe.
+ * Files whose local state this client dropped while a request for a description or for attributes
+ * was under way. The MRC may have answered before it learnt of the last writes. Thread-safe.
  */
 final class Departures {
   /** What is not remembered counts as gone: then the MRC is asked once more. */
   private static final int MAX_REMEMBERED = 10_000;
 
+  private record Departure(long at, UnaryOperator<Attributes> overlay) {}
+
   private long now;
   private final TreeSet<Long> openings = new TreeSet<>();
 
   /** When each went last; the earliest comes first. */
-  private final Map<Long, Long> gone = new LinkedHashMap<>();
+  private final Map<Long, Departure> gone = new LinkedHashMap<>();
 
   private long forgotten;
 
@@ -34,27 +39,32 @@ final class Departures {
       return;
     }
     long oldest = openings.first();
-    for (Iterator<Long> i = gone.values().iterator(); i.hasNext() && i.next() < oldest; ) {
+    for (Iterator<Departure> i = gone.values().iterator(); i.hasNext() && i.next().at() < oldest; ) {
       i.remove();
     }
   }
 
-  /** Nothing is known of the file any more. */
-  synchronized void left(long inode) {
+  /** The file's state is dropped; {@code overlay} applies what it knew to older attributes. */
+  synchronized void left(long inode, UnaryOperator<Attributes> overlay) {
     if (openings.isEmpty()) {
       return;
     }
     gone.remove(inode);
-    gone.put(inode, ++now);
+    gone.put(inode, new Departure(++now, overlay));
     if (gone.size() > MAX_REMEMBERED) {
-      Iterator<Long> eldest = gone.values().iterator();
-      forgotten = eldest.next();
+      Iterator<Departure> eldest = gone.values().iterator();
+      forgotten = eldest.next().at();
       eldest.remove();
     }
   }
 
   /** Whether something was known of the file at some time since the open began. */
   synchronized boolean isLeftSince(long opening, long inode) {
-    return opening < forgotten || gone.getOrDefault(inode, 0L) > opening;
+    return opening < forgotten || overlaySince(opening, inode).isPresent();
+  }
+
+  /** What was known of a file that left after the request began. */
+  synchronized Optional<UnaryOperator<Attributes>> overlaySince(long opening, long inode) {
+    return Optional.ofNullable(gone.get(inode)).filter(d -> d.at() > opening).map(Departure::overlay);
   }
 }

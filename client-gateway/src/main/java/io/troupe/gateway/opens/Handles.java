@@ -1,5 +1,8 @@
 package io.troupe.gateway.opens;
 
+import java.util.function.UnaryOperator;
+import java.util.function.Supplier;
+import java.util.concurrent.CompletionStage;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -98,6 +101,38 @@ public final class Handles {
   public Attributes overlay(Attributes a) {
     OpenInode open = byInode.get(a.inode());
     return open == null ? a : open.content().overlay(a);
+  }
+
+  /**
+   * Asks for something that contains attributes, and {@linkplain #overlay overlays} them. This
+   * includes files that are closed while the answer, which may predate their last writes, is under
+   * way.
+   *
+   * @param apply applies an overlay to all attributes in an answer
+   */
+  public <T> CompletionStage<Result<T>> overlaid(
+      Supplier<CompletionStage<Result<T>>> ask, BiFunction<T, UnaryOperator<Attributes>, T> apply) {
+    if (isEmpty()) {
+      return ask.get().thenApply(r -> isEmpty() ? r : r.map(t -> apply.apply(t, this::overlay)));
+    }
+    long request = departures.begins();
+    CompletionStage<Result<T>> answer;
+    try {
+      answer = ask.get();
+    } catch (RuntimeException e) {
+      departures.ends(request);
+      throw e;
+    }
+    return answer
+        .thenApply(r -> r.map(t -> apply.apply(t, a -> overlaySince(request, a))))
+        .whenComplete((result, failure) -> departures.ends(request));
+  }
+
+  private Attributes overlaySince(long request, Attributes a) {
+    OpenInode open = byInode.get(a.inode());
+    return open != null
+        ? open.content().overlay(a)
+        : departures.overlaySince(request, a.inode()).map(overlay -> overlay.apply(a)).orElse(a);
   }
 
   public static <T> Result<T> none(long handle) {
@@ -209,7 +244,7 @@ public final class Handles {
       givenUp(o, flushed instanceof Result.Failed<?> f ? f.detail() : "");
     }
     unflushed.decrementAndGet();
-    departures.left(o.file().inode());
+    departures.left(o.file().inode(), o.content()::overlay);
     o.forget();
     return null;
   }

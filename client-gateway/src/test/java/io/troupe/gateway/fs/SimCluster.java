@@ -226,6 +226,9 @@ class SimCluster extends NoCluster implements ObjectIo {
     }
   }
 
+  /** The answers to lookups arrive when this is complete. */
+  CompletableFuture<Done> lookupsHeld = CompletableFuture.completedFuture(Done.DONE);
+
   SimCluster(SimTimer sim) {
     this.sim = sim;
     List<OsdId> ids = new ArrayList<>();
@@ -360,7 +363,10 @@ class SimCluster extends NoCluster implements ObjectIo {
           : answer;
     }
     asked.add(c);
-    return later(Errno.EAGAIN, () -> as(volume(c)));
+    CompletionStage<Result<T>> answer = later(Errno.EAGAIN, () -> as(volume(c)));
+    return c instanceof VolumeCommand.Lookup
+        ? answer.thenCombine(lookupsHeld, (result, over) -> result)
+        : answer;
   }
 
   /** As the Volume: what succeeded is answered again. */

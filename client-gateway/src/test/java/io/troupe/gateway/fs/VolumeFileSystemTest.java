@@ -1,5 +1,6 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.actors.id.FileId;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Logger;
@@ -65,6 +66,20 @@ final class VolumeFileSystemTest {
 
   private long sizeSeen() {
     return of(fs.getAttributes(SimCluster.INODE)).orThrow().sizeBytes();
+  }
+
+  @Test
+  void aLookupThatACloseOvertakesShowsTheWrittenSize() {
+    long handle = open();
+    write(handle, 0, 5000);
+    cluster.lookupsHeld = new CompletableFuture<>();
+    CompletionStage<Result<Attributes>> found = fs.lookup(FileId.ROOT_INODE, Name.of("file"));
+    sim.run();
+
+    of(fs.release(handle)).orThrow();
+    cluster.lookupsHeld.complete(Done.DONE);
+
+    assertThat(of(found).orThrow().sizeBytes()).isEqualTo(5000);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.troupe.gateway.opens;
 
+import java.util.function.UnaryOperator;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import org.junit.jupiter.api.Test;
@@ -10,9 +11,9 @@ final class DeparturesTest {
   @Test
   void onlyWhatWentSinceAnOpenBeganCounts() {
     long first = departures.begins();
-    departures.left(7);
+    departures.left(7, UnaryOperator.identity());
     long second = departures.begins();
-    departures.left(8);
+    departures.left(8, UnaryOperator.identity());
 
     assertThat(departures.isLeftSince(first, 7)).isTrue();
     assertThat(departures.isLeftSince(first, 8)).isTrue();
@@ -26,7 +27,7 @@ final class DeparturesTest {
   void whatCouldNotBeRememberedCounts() {
     long slow = departures.begins();
     for (long i = 0; i < 20_000; i++) {
-      departures.left(i);
+      departures.left(i, UnaryOperator.identity());
     }
     long next = departures.begins();
 
