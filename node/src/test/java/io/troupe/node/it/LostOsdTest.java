@@ -1,5 +1,6 @@
 package io.troupe.node.it;
 
+import io.troupe.testkit.LongTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.gateway.client.TroupeClient;
@@ -17,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Files whose content three OSDs have, while an application writes to them: one is killed and comes
  * back, one is lost for good, and when another has taken its place a third is lost.
  */
+@LongTest
 final class LostOsdTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
 

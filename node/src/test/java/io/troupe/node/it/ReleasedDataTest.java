@@ -1,5 +1,6 @@
 package io.troupe.node.it;
 
+import io.troupe.testkit.LongTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
@@ -188,6 +189,7 @@ final class ReleasedDataTest {
         "protocol-11/three",
         "5c46062e/three"
       })
+  @LongTest
   void threeNodesHaveAll(String archive) throws Exception {
     unpack(archive, dir);
     List<NodeRuntime> running = new ArrayList<>();

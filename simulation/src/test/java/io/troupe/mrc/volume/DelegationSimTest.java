@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import io.troupe.testkit.LongTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.gateway.delegation.Rule;
@@ -38,6 +39,7 @@ final class DelegationSimTest {
 
   @ParameterizedTest
   @EnumSource
+  @LongTest
   void aRuleOfMrcsThatIsLeftOutIsMissed(io.troupe.mrc.delegation.Rule rule) {
     assertThat(
             Seeds.anyFails(
@@ -51,6 +53,7 @@ final class DelegationSimTest {
 
   @ParameterizedTest
   @EnumSource
+  @LongTest
   void aRuleOfMountsThatIsLeftOutIsMissed(Rule rule) {
     assertThat(
             Seeds.anyFails(
