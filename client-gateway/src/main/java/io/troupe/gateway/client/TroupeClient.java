@@ -40,6 +40,8 @@ import io.troupe.gateway.io.StreamedIo;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.io.Whereabouts;
+import io.troupe.gateway.journal.JournalDirectory;
+import io.troupe.gateway.journal.JournalStore;
 import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.MemberPort;
 import io.troupe.gateway.ports.Mrc;
@@ -67,8 +69,6 @@ import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import io.troupe.gateway.journal.JournalDirectory;
-import io.troupe.gateway.journal.JournalStore;
 
 /**
  * A client of a Troupe cluster: makes, lists and opens volumes. Asynchronous and thread-safe;
@@ -495,7 +495,10 @@ public final class TroupeClient implements AutoCloseable {
 
   /** For {@link VolumeFileSystem#keepBacklogsIn}: files in a local directory. */
   public BacklogShelf shelf(VolumeId volume, Path directory) {
-    return new BacklogDirectory(directory, BacklogDirectory.idFor(volume, cluster.grant()), KryoSerializer.of(system.get()));
+    return new BacklogDirectory(
+        directory,
+        BacklogDirectory.idFor(volume, cluster.grant()),
+        KryoSerializer.of(system.get()));
   }
 
   /** For {@link VolumeFileSystem#keepWritesIn}: files in a local directory. */

@@ -31,7 +31,8 @@ record AttributeCalls(
   }
 
   CompletionStage<Result<Attributes>> get(long inode) {
-    Supplier<CompletionStage<Result<Attributes>>> ask = () -> overlaid(() -> reads.attributes(inode));
+    Supplier<CompletionStage<Result<Attributes>>> ask =
+        () -> overlaid(() -> reads.attributes(inode));
     OpenInode open = files.ofInode(inode);
     return open == null ? ask.get() : content.attributes(open, ask);
   }

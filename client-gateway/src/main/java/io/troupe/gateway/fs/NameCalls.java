@@ -1,6 +1,5 @@
 package io.troupe.gateway.fs;
 
-import java.util.function.UnaryOperator;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -28,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 
 /**
  * Listings and renames, with what open and unsynced files add to them: see {@link InodeFileSystem}.

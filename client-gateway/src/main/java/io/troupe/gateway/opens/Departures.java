@@ -1,12 +1,12 @@
 package io.troupe.gateway.opens;
 
-import java.util.function.UnaryOperator;
-import java.util.Optional;
 import io.troupe.actors.fs.Attributes;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 
 /**
  * Files whose local state this client dropped while a request for a description or for attributes
@@ -39,7 +39,8 @@ final class Departures {
       return;
     }
     long oldest = openings.first();
-    for (Iterator<Departure> i = gone.values().iterator(); i.hasNext() && i.next().at() < oldest; ) {
+    for (Iterator<Departure> i = gone.values().iterator();
+        i.hasNext() && i.next().at() < oldest; ) {
       i.remove();
     }
   }
@@ -65,6 +66,8 @@ final class Departures {
 
   /** What was known of a file that left after the request began. */
   synchronized Optional<UnaryOperator<Attributes>> overlaySince(long opening, long inode) {
-    return Optional.ofNullable(gone.get(inode)).filter(d -> d.at() > opening).map(Departure::overlay);
+    return Optional.ofNullable(gone.get(inode))
+        .filter(d -> d.at() > opening)
+        .map(Departure::overlay);
   }
 }

@@ -1,6 +1,5 @@
 package io.troupe.gateway.fs;
 
-import io.troupe.actors.id.FileId;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Logger;
@@ -13,6 +12,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.XLocSet;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.RenameMode;

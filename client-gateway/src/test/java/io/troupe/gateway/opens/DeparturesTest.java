@@ -1,8 +1,8 @@
 package io.troupe.gateway.opens;
 
-import java.util.function.UnaryOperator;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.function.UnaryOperator;
 import org.junit.jupiter.api.Test;
 
 final class DeparturesTest {

@@ -1,6 +1,5 @@
 package io.troupe.lsm;
 
-import io.troupe.testkit.TestLength;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.lsm.disk.DiskFile;
@@ -14,6 +13,7 @@ import io.troupe.lsm.tool.RepairRun;
 import io.troupe.lsm.version.Manifest;
 import io.troupe.lsm.version.TableMeta;
 import io.troupe.lsm.version.Version;
+import io.troupe.testkit.TestLength;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;

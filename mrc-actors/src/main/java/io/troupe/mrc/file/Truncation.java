@@ -106,8 +106,8 @@ record Truncation(FileId file, Peers peers, Duration timeout) {
 
   /**
    * Repeats a pending cut and clears it, before a new truncate inherits its size. The record may be
-   * stale: a crash of the MRC can lose the end of a cut, after which clients have written and synced
-   * behind it. Only a cut that an OSD refuses is known to be unfinished, and stays.
+   * stale: a crash of the MRC can lose the end of a cut, after which clients have written and
+   * synced behind it. Only a cut that an OSD refuses is known to be unfinished, and stays.
    */
   private CompletionStage<Optional<Result.Failed<Done>>> settle(FileDescription d, PendingCut cut) {
     return cut(d, cut)

@@ -9,7 +9,6 @@ import io.troupe.fuse.FuseSettings;
 import io.troupe.fuse.estate.Inheritance;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.fs.VolumeFileSystem;
-import io.troupe.gateway.journal.JournalDirectory;
 import io.troupe.node.config.Part;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -83,7 +82,8 @@ final class MountCommand implements Callable<Integer> {
       fs.keepBacklogsIn(
           troupe.client().shelf(fs.volume(), backlogs), config.getBoolean("troupe.fuse.defer"));
       fs.keepWritesIn(
-          troupe.client().journals(fs.volume(), backlogs), config.getBoolean("troupe.fuse.write-back"));
+          troupe.client().journals(fs.volume(), backlogs),
+          config.getBoolean("troupe.fuse.write-back"));
       FuseSettings settings = FuseSettings.parse(config.getConfig("troupe.fuse"), volume);
       try (FuseMount mount =
           kept.isPresent()

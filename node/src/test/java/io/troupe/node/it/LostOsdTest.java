@@ -1,10 +1,10 @@
 package io.troupe.node.it;
 
-import io.troupe.testkit.LongTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,6 +1,5 @@
 package io.troupe.node.it;
 
-import io.troupe.testkit.LongTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
@@ -16,6 +15,7 @@ import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.node.config.Configuration;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
+import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;

@@ -1,9 +1,9 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.testkit.LongTest;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.gateway.delegation.Rule;
+import io.troupe.testkit.LongTest;
 import io.troupe.testkit.Seeds;
 import java.util.EnumSet;
 import java.util.Queue;
