@@ -85,7 +85,7 @@ final class MountCallsTest {
 
       Shell.run(
           mount,
-          "echo y >>w/old/f; mv w/old w/new; chmod 600 w/new/f; touch beside/g; mv beside/tree w; rm -r w/tree w/new; mkdir w/end");
+          "echo y >>w/old/f; mv w/old w/new; sync w; chmod 600 w/new/f; touch beside/g; mv beside/tree w; rm -r w/tree w/new; mkdir w/end");
 
       List<FileChange> live = changes(watch, "end");
       assertThat(lines(live))
