@@ -54,7 +54,7 @@ final class NoticeQueue {
         || !Arrays.stream(parts).skip(2).allMatch(p -> p.matches("[1-9a-z][0-9a-z]{0,11}"))) {
       throw new FsException(
           Errno.EINVAL,
-          cursor + " is no cursor of this volume; take one that a watch of it has told, or none");
+          cursor + " is not a cursor of this volume; use one that a watch has reported, or none");
     }
     Arrays.setAll(told, p -> Long.parseLong(parts[p + 2], Character.MAX_RADIX));
     hasGap = !parts[1].equals(root); // another directory has its path by now
