@@ -74,8 +74,8 @@
       <id>long</id>
       <properties>
         <skipTests>false</skipTests>
-        <!-- Long tests spend more of their time waiting for leases and grace periods. -->
-        <test.classes.at.once>4</test.classes.at.once>
+        <!-- With more of these clusters on two cores, nodes lose their leases. -->
+        <test.classes.at.once>2</test.classes.at.once>
       </properties>
     </profile>
   </profiles>
