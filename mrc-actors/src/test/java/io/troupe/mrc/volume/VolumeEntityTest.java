@@ -381,6 +381,7 @@ final class VolumeEntityTest {
     assertThat(answers.receiveMessage(TestNode.LIMIT).orThrow().truncatePending()).isTrue();
 
     files.tell(new FileCommand.Truncate(attempt(2), 8_000, Optional.of(session), 0, answers.ref()));
+    cut(1, 0).replyTo().tell(Result.failed(Errno.EIO, "disk"));
     cut(0, 0).replyTo().tell(DONE);
     cut(2, 0).replyTo().tell(DONE);
 
