@@ -8,6 +8,7 @@ import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.PendingCut;
+import io.troupe.gateway.succession.Succession;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -54,6 +55,9 @@ public final class KnownContent {
   private volatile boolean mayHaveMoved;
 
   private FileTime mtime;
+
+  /** The time of this client's last write. Attributes with an older ctime predate its report. */
+  private FileTime writtenAt = FileTime.EPOCH;
 
   /** The newest change that the MRC has shown: what is written afterwards is newer. */
   private FileTime changedAt;
@@ -177,6 +181,7 @@ public final class KnownContent {
     }
     buffer(endOffset);
     mtime = behindChanges(now);
+    writtenAt = mtime;
     mtimeUnreported = true;
     return Optional.of(mtime);
   }
@@ -292,6 +297,7 @@ public final class KnownContent {
         sizeUnreported = true;
       }
       mtime = behindChanges(now);
+      writtenAt = mtime;
       mtimeUnreported = true;
       writesDone++;
     }
@@ -385,7 +391,11 @@ public final class KnownContent {
   public synchronized Attributes overlay(Attributes a) {
     reaches(a);
     boolean ahead =
-        sizeUnreported || mtimeUnreported || reporting || a.truncateEpoch() < truncateEpoch;
+        sizeUnreported
+            || mtimeUnreported
+            || reporting
+            || a.truncateEpoch() < truncateEpoch
+            || (mtime.equals(writtenAt) && a.ctime().compareTo(writtenAt) < 0);
     if (!ahead && a.sizeBytes() == sizeBytes) {
       return a;
     }
@@ -446,6 +456,16 @@ public final class KnownContent {
     return replica.osds().subList(0, (int) columns);
   }
 
+  /** A dead process has written to the file, so the next close has to reach all of its OSDs. */
+  public synchronized void inheritUnsynced() {
+    osdsWithContent().forEach(osd -> unsynced.putIfAbsent(osd, Unsynced.UNANSWERED));
+  }
+
+  /** The size and modification time after all writes so far, whether reported or not. */
+  public synchronized Succession.Written written() {
+    return new Succession.Written(truncateEpoch, sizeBytes, mtime);
+  }
+
   synchronized boolean hasUnsynced(OsdId osd) {
     return unsynced.containsKey(osd);
   }
@@ -469,7 +489,7 @@ public final class KnownContent {
   /**
    * What the MRC may not have yet, though a report of it is under way; that is still to be made.
    */
-  synchronized Optional<Report> unreported() {
+  private Optional<Report> unreported() {
     return sizeUnreported || mtimeUnreported || reporting
         ? Optional.of(new Report(truncateEpoch, sizeBytes, mtime, false))
         : Optional.empty();

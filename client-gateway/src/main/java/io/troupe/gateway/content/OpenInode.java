@@ -5,7 +5,6 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.FileDescription;
-import io.troupe.gateway.succession.Succession;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -208,13 +207,6 @@ public final class OpenInode {
     if (sender.flatMap(WriteSender::takeError).isPresent()) {
       leftovers.addLoss(file);
     }
-  }
-
-  /** What the MRC may not know. */
-  public Optional<Succession.Written> unreported() {
-    return content
-        .unreported()
-        .map(r -> new Succession.Written(r.truncateEpoch(), r.sizeBytes(), r.mtime()));
   }
 
   /** How often OSDs have lost writes to it. */

@@ -156,8 +156,8 @@ record TakeOver(
   }
 
   @Override
-  public Optional<Written> unreported(long handle) {
-    return Optional.ofNullable(files.ofHandle(handle)).flatMap(OpenInode::unreported);
+  public Optional<Written> written(long handle) {
+    return Optional.ofNullable(files.ofHandle(handle)).map(open -> open.content().written());
   }
 
   @Override
@@ -282,6 +282,7 @@ record TakeOver(
               if (opened instanceof Result.Ok<Opener.Opened>(Opener.Opened o)) {
                 OpenInode open = files.renumber(o.handle(), file.handle());
                 if (recovery.adopt(open) || file.written().isPresent()) {
+                  open.content().inheritUnsynced();
                   var unused = flush.of(open, Flushing.FSYNC);
                 }
               }

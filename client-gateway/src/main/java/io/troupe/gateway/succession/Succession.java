@@ -33,8 +33,11 @@ public interface Succession {
    */
   void begin();
 
-  /** What the MRC may not know of a handle's file. */
-  Optional<Written> unreported(long handle);
+  /**
+   * What the next process has to know after a write through a handle. This includes a size that the
+   * MRC has confirmed, because the MRC can lose it until an fsync.
+   */
+  Optional<Written> written(long handle);
 
   /**
    * Goes on for a client that is dead: its handles and locks are this one's, and then the MRCs wait

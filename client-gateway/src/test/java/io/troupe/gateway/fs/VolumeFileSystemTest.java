@@ -69,9 +69,10 @@ final class VolumeFileSystemTest {
   }
 
   @Test
-  void aLookupThatACloseOvertakesShowsTheWrittenSize() {
+  void aLookupThatACloseOvertakesShowsTheWrittenSizeAndTime() {
     long handle = open();
     write(handle, 0, 5000);
+    FileTime written = of(fs.getAttributes(SimCluster.INODE)).orThrow().mtime();
     cluster.lookupsHeld = new CompletableFuture<>();
     CompletionStage<Result<Attributes>> found = fs.lookup(FileId.ROOT_INODE, Name.of("file"));
     sim.run();
@@ -80,6 +81,7 @@ final class VolumeFileSystemTest {
     cluster.lookupsHeld.complete(Done.DONE);
 
     assertThat(of(found).orThrow().sizeBytes()).isEqualTo(5000);
+    assertThat(of(found).orThrow().mtime()).isEqualTo(written);
   }
 
   @Test

@@ -116,7 +116,7 @@ final class Bequest {
   }
 
   void written(long handle) {
-    kept.ifPresent(k -> k.estate().handles().written(handle, () -> k.client().unreported(handle)));
+    kept.ifPresent(k -> k.estate().handles().written(handle, () -> k.client().written(handle)));
   }
 
   /** Gives a handle back; until that is done the next process has to know of its writes. */

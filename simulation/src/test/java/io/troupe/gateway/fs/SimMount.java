@@ -254,7 +254,7 @@ final class SimMount implements OuterCache {
 
   void written(long handle) {
     Succession.Inherited known = handles.get(handle);
-    Optional<Succession.Written> written = server.succession().unreported(handle);
+    Optional<Succession.Written> written = server.succession().written(handle);
     if (known != null && written.isPresent()) {
       handles.put(handle, new Succession.Inherited(handle, known.inode(), written));
     }
