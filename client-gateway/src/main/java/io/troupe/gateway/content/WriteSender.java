@@ -30,8 +30,9 @@ import org.slf4j.LoggerFactory;
  *
  * <p>No OSD begins a write after the end of the term, when the MRC may give the file to another
  * client. If the tenure ends, or an OSD refuses the truncate epoch or location, the writes are
- * <i>suspended</i>. They resume when this client is the sole writer again and the MRC shows no
- * change after the last of them; otherwise they are discarded, and the next call fails.
+ * <i>suspended</i>. They resume when this client is the sole writer and sole opener again, and the
+ * MRC shows no change after the last of them; otherwise they are discarded, and the next call
+ * fails.
  *
  * <p>Events change the state under the monitor and then call {@link #pump}, which does the I/O and
  * completes the futures outside of it.
@@ -578,6 +579,13 @@ final class WriteSender {
     if (leases.areExpected() && (aloneSince == 0 || aloneSince != leases.aloneSince(inode))) {
       failed(true, "other clients keep recalling the file");
       return Optional.of(file);
+    }
+    if (leases.areExpected()
+        && !file.hasNoOtherOpener()
+        && shared.keeps(WriteBackRule.VERIFY_AFTER_LOST_TERM)) {
+      // That client may write at any time, and the MRC shows a write only after its report.
+      failed(false, "another client has had the file open since this mount lost its lease");
+      return Optional.empty();
     }
     tenure = leases.areExpected() ? current : NO_TENURE;
     isSuspended = false;

@@ -101,6 +101,7 @@ class SimCluster extends NoCluster implements ObjectIo {
 
   int mode = 0100644;
   long size;
+  boolean hasOtherOpener;
   private long sizeOnDisk;
   int epoch;
   boolean unlinked;
@@ -427,7 +428,8 @@ class SimCluster extends NoCluster implements ObjectIo {
         }
         yield now(Result.ok(Done.DONE));
       }
-      case VolumeCommand.Describe d -> now(Result.ok(description()));
+      case VolumeCommand.Describe d ->
+          now(Result.ok(description().withNoOtherOpener(!hasOtherOpener)));
       case VolumeCommand.GetAttributes g -> now(Result.ok(attributes()));
       case VolumeCommand.GetUsage g -> now(Result.ok(new VolumeUsage(7, size)));
       case VolumeCommand.ReportSize r -> {

@@ -277,6 +277,44 @@ final class WriteBackTest {
   }
 
   @Test
+  void afterALostTermTheWritesWaitUntilOtherClientsHaveClosedTheFile() {
+    cluster.hasOtherOpener = true;
+    assertThat(write(0, 10, 1)).isCompleted();
+    leases.tenure++;
+
+    assertThat(errno(await(open.drain(Drain.SYNC)))).isEqualTo(Errno.EIO);
+    assertThat(sent).isEmpty();
+
+    cluster.hasOtherOpener = false;
+    assertThat(open.withWriteError(await(open.drain(Drain.SYNC)))).isEqualTo(OK);
+    assertThat(cluster.at(0)).isEqualTo((byte) 1);
+  }
+
+  @Test
+  void afterALostTermAClientThatNeverClosesTheFileEndsTheWaitWithAnError() {
+    cluster.hasOtherOpener = true;
+    assertThat(write(0, 10, 1)).isCompleted();
+    leases.tenure++;
+
+    sim.run();
+
+    assertThat(sent).isEmpty();
+    assertThat(errno(open.withWriteError(await(open.drain(Drain.SYNC))))).isEqualTo(Errno.EIO);
+    assertThat(await(write(0, 10, 2))).isEqualTo(Result.ok(10));
+  }
+
+  @Test
+  void theNextProcessLearnsOfAWriteThatWasReportedButNotSynced() {
+    VolumeFileSystem dead = cluster.client(retry, MetadataDurability.INTERVAL);
+    long handle = await(dead.open(SimCluster.INODE, false)).orThrow().handle();
+    await(dead.write(handle, 0, bytes(10, 1), false)).orThrow();
+    await(dead.flush(handle)).orThrow();
+
+    assertThat(dead.succession().orElseThrow().written(handle))
+        .hasValueSatisfying(written -> assertThat(written.sizeBytes()).isEqualTo(10));
+  }
+
+  @Test
   void afterALostTermTheWritesOfAnotherClientStay() {
     refusal = Optional.of(Errno.ETIMEDOUT);
     assertThat(write(0, OBJECT, 1)).isCompleted();
