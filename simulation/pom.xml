@@ -16,6 +16,8 @@
   <properties>
     <!-- Each takes two threads, which others want to share. -->
     <test.classes.at.once>1</test.classes.at.once>
+    <!-- Simulators run the same code for minutes, so the optimizing compiler pays off. -->
+    <test.jit>-XX:FreqInlineSize=50</test.jit>
   </properties>
 
   <dependencies>

@@ -39,11 +39,6 @@ public final class Seeds {
     return seeds.size();
   }
 
-  /** Whether {@link #each} runs a sample, because nothing asks for particular seeds or for all. */
-  public static boolean isSampling() {
-    return !TestLength.isFull() && Long.getLong("seed") == null && Long.getLong("seeds") == null;
-  }
-
   private static SeedRange selected(long count) {
     Long only = Long.getLong("seed");
     if (only != null) {

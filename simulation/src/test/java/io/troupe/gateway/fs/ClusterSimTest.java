@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.Seeds;
 import java.io.IOException;
-import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -15,24 +14,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class ClusterSimTest {
   private static final long SEEDS = 10_000;
 
-  /**
-   * Seeds that show faults which are not fixed yet; docs/internals/simulation.md describes them. A
-   * sampled run leaves them out, so that it reports new faults only. {@code -Pfull}, {@code -Dseed}
-   * and {@code -Dseeds} run them, and fail.
-   */
-  private static final Set<Long> OPEN_FAULTS = Set.of(2444L, 3157L, 5319L, 7306L);
-
   @Test
   void mountsStayCoherentAndKeepWhatWasSynced() {
     AtomicLong fsyncs = new AtomicLong();
 
-    Seeds.each(
-        SEEDS,
-        seed -> {
-          if (!Seeds.isSampling() || !OPEN_FAULTS.contains(seed)) {
-            fsyncs.addAndGet(run(seed, SafetyRules.ALL).fsyncs());
-          }
-        });
+    Seeds.each(SEEDS, seed -> fsyncs.addAndGet(run(seed, SafetyRules.ALL).fsyncs()));
 
     assertThat(fsyncs).hasPositiveValue();
   }
@@ -76,12 +62,22 @@ final class ClusterSimTest {
     "LOOKUPS_ASK_THE_WRITER, CONTENDED_NAMES",
     "CHANGES_ASK_THE_WRITER, CONTENDED_NAMES",
     "MIND_DEFERRED, CONTENDED_NAMES",
-    "DEFERRED_FIRST, CONTENDED_NAMES"
+    "DEFERRED_FIRST, CONTENDED_NAMES",
+    "REQUIRE_SOLE_OPENER, OSD_CRASHES",
+    "ORDER_OVERLAPPING_WRITES, OSD_CRASHES",
+    "DRAIN_BEFORE_READ, OSD_CRASHES",
+    "DRAIN_BEFORE_CHANGE, OSD_CRASHES",
+    "DRAIN_BEFORE_SYNC, OSD_CRASHES",
+    "DRAIN_BEFORE_RECALL, OSD_CRASHES",
+    "DATA_BEFORE_NAME, NONE",
+    "DEADLINE_WITHIN_TERM, SILENT_WRITERS",
+    "VERIFY_AFTER_LOST_TERM, SILENT_WRITERS",
+    "RECOVER_JOURNAL, NEW_FILES"
   })
   void detectsADisabledRule(String rule, Focus focus) {
     SafetyRules rules = new SafetyRules(rule);
 
-    assertThat(Seeds.anyFails(2_000, n -> run(focus.seed(n), rules))).isTrue();
+    assertThat(Seeds.anyFails(5_000, n -> run(focus.seed(n), rules))).isTrue();
   }
 
   private static ClusterSim.Counts run(long seed, SafetyRules rules) throws IOException {

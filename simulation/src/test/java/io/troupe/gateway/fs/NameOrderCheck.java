@@ -1,20 +1,28 @@
 package io.troupe.gateway.fs;
 
-import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 
 import io.troupe.actors.delegation.Deferred;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.simulation.SimEvents;
+import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
 
 /**
  * Checks that a client sends the name and size of a new file only after an OSD has acknowledged
  * data of it. Programs could see a violation only after a fault that releases the product from its
- * other promises, so this watches the messages of runs without faults.
+ * other promises, so this watches the messages before the first fault.
  */
 final class NameOrderCheck {
   private final Set<Long> acknowledged = new HashSet<>();
+
+  private final SimEvents events;
+
+  NameOrderCheck(SimEvents events) {
+    this.events = events;
+  }
 
   void acknowledged(long inode) {
     acknowledged.add(inode);
@@ -30,8 +38,10 @@ final class NameOrderCheck {
         } else if (change instanceof Deferred.ReportSize report
             && report.sizeBytes() > 0
             && report.truncateEpoch() == 0
-            && created.contains(report.inode())) {
-          assertThat(acknowledged).as("files with data on an OSD").contains(report.inode());
+            && created.contains(report.inode())
+            && !acknowledged.contains(report.inode())) {
+          // In an event of its own, because the caller's future would swallow the failure.
+          events.after(Duration.ZERO, () -> fail("no OSD has the data of " + report));
         }
       }
     }

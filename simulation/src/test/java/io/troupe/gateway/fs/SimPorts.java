@@ -45,7 +45,7 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
   private final ClusterSim cluster;
   private final SimEvents events;
   private final SimLink link;
-  private final NameOrderCheck nameOrder = new NameOrderCheck();
+  private final NameOrderCheck nameOrder;
 
   /** Runs when the process asks the MRC to end a term. */
   Runnable beforeEndTerm = () -> {};
@@ -58,6 +58,7 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
     this.cluster = cluster;
     this.events = cluster.events;
     this.link = link;
+    this.nameOrder = new NameOrderCheck(events);
   }
 
   boolean isAlive() {
@@ -141,13 +142,13 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
     CompletableFuture<Result<T>> answer = answerWithin(VOLUME_TIMEOUT, Errno.EAGAIN);
     VolumeCommand.Asked made = (VolumeCommand.Asked) command.apply(replyTo(answer));
     VolumeCommand.Asked asked = cluster.scenario.holdsLittle() ? SimMrc.withLittleRoom(made) : made;
-    // A connection duplicates nothing, and changes rely on that: a failure is not remembered.
-    if (cluster.scenario.faults().isEmpty() && cluster.scenario.isNetworkReliable()) {
+    if (cluster.faults.count() == 0) {
       nameOrder.sends(asked);
     }
     if (asked instanceof VolumeCommand.EndTerm) {
       beforeEndTerm.run();
     }
+    // A connection duplicates nothing, and changes rely on that: a failure is not remembered.
     send(
         !(asked instanceof VolumeCommand.Once),
         () -> {
