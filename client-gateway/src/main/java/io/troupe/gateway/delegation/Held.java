@@ -140,8 +140,9 @@ final class Held {
   /** Enters a name that this client has changed. */
   void enterOwn(long directory, Name name, long inode) {
     enter(directory, name, inode);
-    if (inode != 0) {
-      dropListing(directory);
+    Inode parent = inodes.get(directory);
+    if (parent != null && parent.listing != null && !parent.listing.follow(name, inode != 0)) {
+      parent.listing = null;
     }
   }
 

@@ -135,15 +135,18 @@ final class HeldCache {
    */
   Optional<DirectoryPage> page(
       long directory, long afterCookie, int maxEntries, LongPredicate isInTerm) {
-    return listing(directory)
-        .filter(l -> !stamps.isChanging(directory) && isInTerm.test(directory))
-        .flatMap(
-            l ->
-                l.page(
-                    afterCookie,
-                    maxEntries,
-                    n -> entry(directory, n),
-                    inode -> attributes(inode).filter(a -> isInTerm.test(inode))));
+    Optional<DirectoryPage> page =
+        listing(directory)
+            .filter(l -> !stamps.isChanging(directory) && isInTerm.test(directory))
+            .flatMap(
+                l ->
+                    l.page(
+                        afterCookie,
+                        maxEntries,
+                        n -> entry(directory, n),
+                        inode -> attributes(inode).filter(a -> isInTerm.test(inode))));
+    page.ifPresent(p -> shownIn(directory, p));
+    return page;
   }
 
   /** A change of an unknown inode may have moved the directory, and with it "..". */
@@ -272,7 +275,7 @@ final class HeldCache {
       }
     }
     if (change.change() instanceof Deferred.Make made) {
-      Held.Inode inode = born(change.attributes());
+      Held.Inode inode = born(change.attributes(), made.parent(), stamp);
       inode.isClaimed = true;
       if (made.xlocs().isPresent()) {
         becomesSoleWriter(inode);
@@ -283,10 +286,11 @@ final class HeldCache {
     }
   }
 
-  private Held.Inode born(Attributes a) {
+  private Held.Inode born(Attributes a, long parent, long stamp) {
     Held.Inode inode = held.enter(a.inode());
     inode.isBare = true;
     inode.isComplete = a.isDirectory();
+    inode.listing = a.isDirectory() ? HeldListing.ofNewDirectory(stamp, parent) : null;
     return inode;
   }
 
@@ -373,6 +377,10 @@ final class HeldCache {
     Held.Inode inode = held.enter(directory);
     inode.listing = listing;
     inode.isComplete |= listing.isWholeDirectory();
+    shownIn(directory, page);
+  }
+
+  private void shownIn(long directory, DirectoryPage page) {
     for (DirectoryEntry e : page.entries()) {
       held.inode(e.attributes().inode())
           .ifPresent(
@@ -543,7 +551,7 @@ final class HeldCache {
         .ifPresent(
             a -> {
               enter(a, change.stamp);
-              var unused = born(a);
+              var unused = born(a, change.places.getFirst().directory(), change.stamp);
             });
     after
         .written()

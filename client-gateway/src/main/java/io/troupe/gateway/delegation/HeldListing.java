@@ -3,6 +3,7 @@ package io.troupe.gateway.delegation;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.volume.DirectoryCookies;
 import io.troupe.actors.volume.DirectoryPage;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -18,8 +19,8 @@ import java.util.function.ToLongFunction;
 
 /**
  * A contiguous range of a directory's listing, valid while the client holds the directory and all
- * names in the range. It stays valid when this client removes names. It ends when this client adds
- * one, because only the MRC assigns cookies. Not thread-safe.
+ * names in the range. It follows this client's own changes, unless a name's cookie depends on other
+ * names with the same hash. Not thread-safe.
  */
 final class HeldListing {
   private static final int MAX_MISSED = 32;
@@ -36,6 +37,9 @@ final class HeldListing {
   private long lastCookie;
   private boolean reachesEnd;
 
+  /** This client has created the directory, or added a name, since a program last listed it. */
+  private boolean isBeingFilled;
+
   /** Cookies of the files that were opened in the current pass over the directory. */
   private final Set<Long> opened = new HashSet<>(0);
 
@@ -46,6 +50,36 @@ final class HeldListing {
     this.parent = parent;
     this.afterCookie = afterCookie;
     this.lastCookie = afterCookie;
+  }
+
+  /** The listing of a directory that this client has just created. */
+  static HeldListing ofNewDirectory(long stamp, long parent) {
+    HeldListing listing = new HeldListing(stamp, parent, 0);
+    listing.reachesEnd = true;
+    listing.isBeingFilled = true;
+    return listing;
+  }
+
+  /**
+   * Follows a change that this client has made to a name.
+   *
+   * @return false if only the MRC knows the cookies now
+   */
+  boolean follow(Name name, boolean exists) {
+    long cookie = DirectoryCookies.first(name);
+    long lastOfHash = cookie + DirectoryCookies.MAX_ORDINAL;
+    Map.Entry<Long, Name> last = names.floorEntry(lastOfHash);
+    if (last != null && last.getKey() >= cookie && !last.equals(Map.entry(cookie, name))) {
+      return false;
+    }
+    if (!exists) {
+      names.remove(cookie);
+      opened.remove(cookie);
+      return true;
+    }
+    names.put(cookie, name);
+    isBeingFilled = true;
+    return isWholeDirectory();
   }
 
   /** Whether a page that starts after this cookie starts within the range or adjoins it. */
@@ -78,6 +112,7 @@ final class HeldListing {
     if (!reaches(cookie)) {
       return Optional.empty();
     }
+    isBeingFilled = false;
     List<DirectoryEntry> entries = new ArrayList<>();
     Iterator<Map.Entry<Long, Name>> rest = names.tailMap(cookie, false).entrySet().iterator();
     while (rest.hasNext() && entries.size() < Math.max(1, maxEntries)) {
@@ -101,8 +136,14 @@ final class HeldListing {
                 entries, parent, isLast, entries.isEmpty() ? cookie : entries.getLast().cookie()));
   }
 
-  /** Notes a lookup of a name that does not exist, and returns whether it is a repeated one. */
+  /**
+   * Notes a lookup of a name that does not exist, and returns whether it is a repeated one. A
+   * program that fills a directory looks names up before it creates them, which does not count.
+   */
   boolean missesAgain(Name name) {
+    if (isBeingFilled) {
+      return false;
+    }
     if (missed.size() == MAX_MISSED) {
       missed.clear();
     }

@@ -9,6 +9,7 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.DirectoryCookies;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.EnumSet;
@@ -29,6 +30,21 @@ final class HeldListingTest {
     return new FunctionRef<>(
         new RootActorPath(Address.apply("pekko", "test"), "/").child("nobody"),
         (message, self) -> BoxedUnit.UNIT);
+  }
+
+  @Test
+  void aListingDoesNotGuessTheCookieOfANameWhoseHashIsTaken() {
+    Name name = Name.of("new");
+    FileTime time = FileTime.EPOCH;
+    Attributes file =
+        new Attributes(3, FileType.REGULAR.bits(), 1, 0, 0, 0, 0, 0, time, time, time);
+    DirectoryEntry sameHash =
+        new DirectoryEntry(Name.of("old"), DirectoryCookies.first(name), file);
+    HeldListing listing = new HeldListing(1, 1, 0);
+    listing.add(new DirectoryPage(List.of(sameHash), 1, true));
+
+    assertThat(listing.follow(Name.of("other"), true)).isTrue();
+    assertThat(listing.follow(name, true)).isFalse();
   }
 
   @Test

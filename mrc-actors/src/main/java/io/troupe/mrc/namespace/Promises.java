@@ -11,6 +11,7 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
+import io.troupe.actors.volume.DirectoryCookies;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -165,10 +166,10 @@ record Promises(TreeChange tree, FileTime now, Removal removal) {
 
   /** A name that is promised has its place, whoever comes before it. */
   private boolean isCrowded(Share.Entry e) {
-    long first = Dentry.firstCookie(e.name());
+    long first = DirectoryCookies.first(e.name());
     int promised = tree.promised(e.directory(), first);
-    return promised > Dentry.MAX_ORDINAL / 2
-        || tree.crowd(e.directory(), first) + promised > Dentry.MAX_ORDINAL;
+    return promised > DirectoryCookies.MAX_ORDINAL / 2
+        || tree.crowd(e.directory(), first) + promised > DirectoryCookies.MAX_ORDINAL;
   }
 
   // ---- what is done then

@@ -6,6 +6,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.DirectoryCookies;
 import io.troupe.actors.volume.FilesFound;
 import io.troupe.actors.volume.NameFound;
 import io.troupe.actors.volume.OperationId;
@@ -73,8 +74,8 @@ public class Tree {
   }
 
   Optional<Dentry> dentry(long directory, Name name) {
-    long first = Dentry.firstCookie(name);
-    for (int ordinal = 0; ordinal <= Dentry.MAX_ORDINAL; ordinal++) {
+    long first = DirectoryCookies.first(name);
+    for (int ordinal = 0; ordinal <= DirectoryCookies.MAX_ORDINAL; ordinal++) {
       long cookie = first + ordinal;
       Optional<Dentry> d =
           records
@@ -90,7 +91,7 @@ public class Tree {
   /** How many entries have the hash of that cookie. */
   int crowd(long directory, long firstCookie) {
     int n = 0;
-    while (n <= Dentry.MAX_ORDINAL
+    while (n <= DirectoryCookies.MAX_ORDINAL
         && records.get(Table.DENTRY, keys.dentry(directory, firstCookie + n)).isPresent()) {
       n++;
     }
@@ -110,7 +111,7 @@ public class Tree {
         Keys.successor(prefix),
         (key, value) -> {
           Name name = Keys.nameIn(key);
-          if (Dentry.firstCookie(name) == firstCookie && dentry(directory, name).isEmpty()) {
+          if (DirectoryCookies.first(name) == firstCookie && dentry(directory, name).isEmpty()) {
             found[0]++;
           }
           return true;

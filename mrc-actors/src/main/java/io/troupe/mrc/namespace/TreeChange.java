@@ -7,6 +7,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.DirectoryCookies;
 import io.troupe.actors.volume.OperationId;
 import java.util.ArrayList;
 import java.util.List;
@@ -85,10 +86,10 @@ final class TreeChange extends Tree {
    * there is room for all that can be promised, see {@link Promises}.
    */
   boolean enter(long directory, Name name, long inode) {
-    long first = Dentry.firstCookie(name);
+    long first = DirectoryCookies.first(name);
     int ordinal = crowd(directory, first);
-    if (ordinal > Dentry.MAX_ORDINAL / 2
-        && ordinal + promised(directory, first) > Dentry.MAX_ORDINAL) {
+    if (ordinal > DirectoryCookies.MAX_ORDINAL / 2
+        && ordinal + promised(directory, first) > DirectoryCookies.MAX_ORDINAL) {
       return false;
     }
     put(directory, new Dentry(first + ordinal, inode, name));
@@ -108,7 +109,7 @@ final class TreeChange extends Tree {
 
   /** Removes an entry; the last of its hash moves into the gap. */
   void remove(long directory, Dentry entry) {
-    long first = Dentry.firstCookie(entry.name());
+    long first = DirectoryCookies.first(entry.name());
     long last = first + crowd(directory, first) - 1;
     if (last != entry.cookie()) {
       byte[] value = overlay.get(Table.DENTRY, keys.dentry(directory, last)).orElseThrow();

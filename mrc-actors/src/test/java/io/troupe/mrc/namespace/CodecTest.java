@@ -14,6 +14,7 @@ import io.troupe.actors.fs.XLocSet;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.volume.DirectoryCookies;
 import io.troupe.actors.volume.VolumePolicy;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -128,13 +129,13 @@ class CodecTest {
 
   @Property
   void entries(@ForAll @Size(min = 1, max = 255) byte[] name, @ForAll long inode) {
-    long cookie = Dentry.firstCookie(Name.of(name));
+    long cookie = DirectoryCookies.first(Name.of(name));
     Dentry entry = new Dentry(cookie, inode, Name.of(name));
 
     assertThat(Dentry.decode(cookie, entry.encode())).isEqualTo(entry);
     // Leaves room for "." and "..", never negative, and the ordinal's byte is free.
     assertThat(cookie).isGreaterThanOrEqualTo(256).isLessThanOrEqualTo(Long.MAX_VALUE - 255);
-    assertThat(cookie & Dentry.MAX_ORDINAL).isZero();
+    assertThat(cookie & DirectoryCookies.MAX_ORDINAL).isZero();
   }
 
   @Property

@@ -7,6 +7,7 @@ import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.volume.DirectoryCookies;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
@@ -25,7 +26,7 @@ class CrowdedHashTest {
       new PartitionId(new VolumeId(new UUID(1, 2)), 0xffff);
   private static final long DIRECTORY = -1L << PartitionId.INODE_BITS;
   private static final Name NAME = Name.of("name");
-  private static final long FIRST = Dentry.firstCookie(NAME);
+  private static final long FIRST = DirectoryCookies.first(NAME);
 
   private Overlay overlay = new Overlay(new MapRecords());
   private TreeChange tree = new TreeChange(PARTITION, overlay);
@@ -74,7 +75,7 @@ class CrowdedHashTest {
 
   @Example
   void aPromisedNameKeepsItsPlace() {
-    for (int i = 0; i < Dentry.MAX_ORDINAL; i++) {
+    for (int i = 0; i < DirectoryCookies.MAX_ORDINAL; i++) {
       stranger(i);
     }
     Share promised = new Share.Entry(DIRECTORY, NAME, 0, 7, 0);
@@ -89,15 +90,15 @@ class CrowdedHashTest {
 
   @Example
   void aFullHashTakesNoMoreNames() {
-    for (int i = 0; i < Dentry.MAX_ORDINAL; i++) {
+    for (int i = 0; i < DirectoryCookies.MAX_ORDINAL; i++) {
       stranger(i);
     }
     assertThat(tree.enter(DIRECTORY, NAME, 7)).isTrue();
     assertThat(tree.dentry(DIRECTORY, NAME).orElseThrow().cookie())
-        .isEqualTo(FIRST + Dentry.MAX_ORDINAL);
+        .isEqualTo(FIRST + DirectoryCookies.MAX_ORDINAL);
 
     tree.remove(DIRECTORY, tree.dentry(DIRECTORY, NAME).orElseThrow());
-    stranger(Dentry.MAX_ORDINAL);
+    stranger(DirectoryCookies.MAX_ORDINAL);
     long bytes = overlay.bytes();
 
     assertThat(tree.enter(DIRECTORY, NAME, 7)).isFalse();
