@@ -199,6 +199,7 @@ public final class Backlogs {
                 forecast -> wish.foresight().of(forecast, places),
                 change -> add(wish, change, uncovered::add));
     if (outcome instanceof Holder.Deferral.Made(Foreseen change)) {
+      wish.lane().numbers().prefetch();
       courier.added();
       return CompletableFuture.completedFuture(Optional.of(change));
     }

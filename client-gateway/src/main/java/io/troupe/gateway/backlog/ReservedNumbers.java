@@ -18,12 +18,19 @@ final class ReservedNumbers {
   /** Then OSDs may have become full, or gone. */
   private static final long FRESH_NANOS = Duration.ofSeconds(1).toNanos();
 
+  /** Consecutive numbers, and when they were asked for. */
+  private record Run(long first, List<XLocSet> places, long sinceNanos) {
+    long last() {
+      return places.isEmpty() ? 0 : first + places.size() - 1;
+    }
+  }
+
   private final Backlogs.Around around;
   private final PartitionId partition;
-  private List<XLocSet> places = List.of();
-  private long first;
+  private Run current = new Run(0, List.of(), 0);
+  private Optional<Run> next = Optional.empty();
   private int taken;
-  private long sinceNanos;
+  private boolean hasPrefetched;
   private CompletableFuture<Boolean> asked = CompletableFuture.completedFuture(true);
 
   ReservedNumbers(Backlogs.Around around, PartitionId partition) {
@@ -32,11 +39,37 @@ final class ReservedNumbers {
   }
 
   synchronized Optional<Forecast.Place> take() {
-    if (taken == places.size() || around.timer().nanos() - sinceNanos > FRESH_NANOS) {
+    if (!hasFresh() && next.isPresent()) {
+      current = next.get();
+      next = Optional.empty();
+      taken = 0;
+      hasPrefetched = false;
+    }
+    if (!hasFresh()) {
       return Optional.empty();
     }
     taken++;
-    return Optional.of(new Forecast.Place(first + taken - 1, places.get(taken - 1)));
+    return Optional.of(
+        new Forecast.Place(current.first() + taken - 1, current.places().get(taken - 1)));
+  }
+
+  private boolean hasFresh() {
+    return taken < current.places().size()
+        && around.timer().nanos() - current.sinceNanos() <= FRESH_NANOS;
+  }
+
+  /**
+   * Asks for the next run once a quarter of the current one is used, so that no create waits while
+   * the MRC commits a batch. To be called without a monitor.
+   */
+  void prefetch() {
+    synchronized (this) {
+      if (hasPrefetched || next.isPresent() || taken <= current.places().size() / 4) {
+        return;
+      }
+      hasPrefetched = true;
+    }
+    var unused = more();
   }
 
   /** Asks once, unless that is under way; completes with whether there are some. */
@@ -48,7 +81,7 @@ final class ReservedNumbers {
         return asked;
       }
       asked = answered;
-      previous = places.isEmpty() ? 0 : first + places.size() - 1;
+      previous = next.orElse(current).last();
     }
     long nanos = around.timer().nanos();
     Instant when = around.clock().ownInstant();
@@ -70,9 +103,6 @@ final class ReservedNumbers {
   }
 
   private synchronized void got(Reserved given, long nanos) {
-    places = given.places();
-    first = given.first();
-    taken = 0;
-    sinceNanos = nanos;
+    next = Optional.of(new Run(given.first(), given.places(), nanos));
   }
 }

@@ -317,6 +317,42 @@ final class SmallFilesTest {
   }
 
   @Test
+  void theNextInodeNumbersAreReservedBeforeTheyAreNeeded() {
+    reader.fs.keepBacklogsIn(new MemoryShelf(4096), true);
+    list();
+    for (int i = 0; i < 100; i++) {
+      create(reader, "first" + i);
+    }
+
+    assertThat(reader.count(VolumeCommand.Reserve.class)).isEqualTo(2);
+    for (int i = 0; i < 50; i++) {
+      create(reader, "second" + i);
+    }
+    assertThat(inodes()).hasSize(FILES + 150).doesNotHaveDuplicates();
+  }
+
+  @Test
+  void aMountListsItsOwnDirectoryAsTheMrcWould() {
+    reader.fs.keepBacklogsIn(new MemoryShelf(4096), true);
+    directory = done(reader.fs.makeDirectory(ROOT, Name.of("own"), 0755, Caller.ROOT)).inode();
+    for (int i = 0; i < FILES; i++) {
+      create(reader, "f" + i);
+    }
+    done(reader.fs.unlink(directory, Name.of("f20")));
+    done(reader.fs.rename(directory, Name.of("f30"), directory, Name.of("g"), RenameMode.REPLACE));
+
+    List<DirectoryEntry> own = list();
+
+    assertThat(reader.count(VolumeCommand.ReadDirectory.class)).isZero();
+    assertThat(done(reader.fs.readDirectory(directory, 0, 1)).parent()).isEqualTo(ROOT);
+    assertThat(own)
+        .hasSize(FILES - 1)
+        .isEqualTo(done(other.fs.readDirectory(directory, 0, 100)).entries());
+    create(other, "foreign");
+    assertThat(list()).hasSize(FILES);
+  }
+
+  @Test
   void listingADirectoryTwiceIsOneRequest() {
     List<DirectoryEntry> first = list();
 
