@@ -3,6 +3,7 @@ package io.troupe.actors.carry;
 import com.typesafe.config.Config;
 import java.util.List;
 import java.util.concurrent.AbstractExecutorService;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
@@ -11,6 +12,7 @@ import org.apache.pekko.dispatch.ExecutorServiceConfigurator;
 import org.apache.pekko.dispatch.ExecutorServiceFactory;
 import org.apache.pekko.dispatch.ForkJoinExecutorConfigurator;
 import org.apache.pekko.dispatch.Mailbox;
+import org.apache.pekko.dispatch.MonitorableThreadFactory;
 import org.apache.pekko.dispatch.ThreadPoolExecutorConfigurator;
 
 /**
@@ -24,7 +26,8 @@ import org.apache.pekko.dispatch.ThreadPoolExecutorConfigurator;
  * </pre>
  *
  * <p>{@code actors-only} marks a disk dispatcher, whose actors a {@linkplain
- * CarryingThread#forPoller poller} does not run.
+ * CarryingThread#forPoller poller} does not run. Its own threads carry the disk work that its
+ * actors set off, so a small request needs one thread from its arrival to its reply.
  */
 public final class CarriedExecutor extends ExecutorServiceConfigurator {
   private final ExecutorServiceConfigurator pool;
@@ -47,27 +50,46 @@ public final class CarriedExecutor extends ExecutorServiceConfigurator {
 
   @Override
   public ExecutorServiceFactory createExecutorServiceFactory(String id, ThreadFactory threads) {
-    ExecutorServiceFactory factory = pool.createExecutorServiceFactory(id, threads);
+    ExecutorServiceFactory factory =
+        pool.createExecutorServiceFactory(id, actorsOnly ? carrying(id, threads) : threads);
     return () -> new Carried(factory.createExecutorService(), actorsOnly);
+  }
+
+  /** Makes carrying threads that are otherwise like those of Pekko's factory. */
+  private static ThreadFactory carrying(String id, ThreadFactory threads) {
+    ThreadFactory named =
+        threads instanceof MonitorableThreadFactory m ? m.withName(m.name() + "-" + id) : threads;
+    return run -> {
+      Thread model = named.newThread(run);
+      Thread thread = CarryingThread.forDiskPool(run, model.getName());
+      thread.setDaemon(model.isDaemon());
+      thread.setContextClassLoader(model.getContextClassLoader());
+      thread.setUncaughtExceptionHandler(model.getUncaughtExceptionHandler());
+      return thread;
+    };
   }
 
   private static final class Carried extends AbstractExecutorService {
     private final ExecutorService pool;
+    private final Executor carryingPool;
     private final boolean actorsOnly;
 
     Carried(ExecutorService pool, boolean actorsOnly) {
       this.pool = pool;
+      this.carryingPool = task -> pool.execute(() -> CarryingThread.carryIfPossible(task));
       this.actorsOnly = actorsOnly;
     }
 
     @Override
     public void execute(Runnable task) {
-      boolean taken =
-          actorsOnly
-              ? task instanceof Mailbox && CarryingThread.takeDiskActor(task, pool)
-              : CarryingThread.take(task, pool);
-      if (!taken) {
+      if (!actorsOnly) {
+        if (!CarryingThread.take(task, pool)) {
+          pool.execute(task);
+        }
+      } else if (!(task instanceof Mailbox)) {
         pool.execute(task);
+      } else if (!CarryingThread.takeDiskActor(task, carryingPool)) {
+        carryingPool.execute(task);
       }
     }
 

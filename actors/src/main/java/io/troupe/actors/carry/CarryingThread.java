@@ -30,6 +30,7 @@ public final class CarryingThread extends Thread {
   private final LongSupplier nanoClock;
   private final boolean blocks;
   private boolean takesDiskActors = true;
+  private boolean isOfDiskPool;
   private @Nullable Step last;
   private boolean carrying;
 
@@ -59,6 +60,16 @@ public final class CarryingThread extends Thread {
   public static CarryingThread forPoller(Runnable run, String name) {
     CarryingThread thread = new CarryingThread(run, name, false);
     thread.takesDiskActors = false;
+    return thread;
+  }
+
+  /**
+   * Creates a thread of a disk dispatcher's pool. Only such a thread takes reads of the disk. It
+   * takes no actors of other dispatchers, because a hung disk would stop them too.
+   */
+  static CarryingThread forDiskPool(Runnable run, String name) {
+    CarryingThread thread = new CarryingThread(run, name);
+    thread.isOfDiskPool = true;
     return thread;
   }
 
@@ -141,20 +152,30 @@ public final class CarryingThread extends Thread {
 
   /** Leaves a task to the calling thread, if that carries something. */
   public static boolean take(Runnable task, Executor pool) {
-    if (Thread.currentThread() instanceof CarryingThread t
-        && t.carrying
-        && t.tasks.size() < MAX_TASKS) {
-      t.tasks.add(new Task(task, pool));
-      return true;
-    }
-    return false;
+    return Thread.currentThread() instanceof CarryingThread t
+        && !t.isOfDiskPool
+        && t.add(task, pool);
+  }
+
+  private boolean add(Runnable task, Executor pool) {
+    return carrying && tasks.size() < MAX_TASKS && tasks.add(new Task(task, pool));
   }
 
   /** As {@link #take}, for an actor that may wait for a disk. */
   static boolean takeDiskActor(Runnable mailbox, Executor pool) {
     return Thread.currentThread() instanceof CarryingThread t
         && t.takesDiskActors
-        && take(mailbox, pool);
+        && t.add(mailbox, pool);
+  }
+
+  /** Runs a read of the disk as the last step of the calling thread, or else in the pool. */
+  public static void readLast(Runnable read, Executor pool) {
+    Runnable inPool = () -> pool.execute(read);
+    if (!(Thread.currentThread() instanceof CarryingThread t
+        && t.isOfDiskPool
+        && takeLast(read, inPool))) {
+      inPool.run();
+    }
   }
 
   /**

@@ -85,6 +85,50 @@ class CarriedExecutorTest {
     }
   }
 
+  @Test
+  void onlyAThreadOfTheDiskPoolKeepsAReadUntilItsActorIsIdle() throws Exception {
+    ActorRef<Where> reader =
+        spawn(
+            Behaviors.receiveMessage(
+                where -> {
+                  CarryingThread.readLast(
+                      () -> where.replyTo().tell(Thread.currentThread().getName()),
+                      read -> new Thread(read, "another").start());
+                  return Behaviors.same();
+                }),
+            "actors");
+
+    String where = "";
+    for (int i = 0; !where.contains("actors") && i < 1_000; i++) {
+      where = asked(reader).get(10, TimeUnit.SECONDS);
+    }
+    assertThat(where).contains("actors");
+    for (int i = 0; i < 100; i++) {
+      assertThat(askedWhileCarrying(reader)).isNotEqualTo("carrying");
+    }
+  }
+
+  @Test
+  void anActorThatWaitsForADiskDoesNotHoldBackActorsOfOtherDispatchers() throws Exception {
+    ActorRef<Where> other = spawn(whereItRuns(), "all");
+    CompletableFuture<Void> disk = new CompletableFuture<>();
+    ActorRef<Where> hanging =
+        kit.spawn(
+            Behaviors.receiveMessage(
+                where -> {
+                  other.tell(where);
+                  disk.get(30, TimeUnit.SECONDS);
+                  return Behaviors.same();
+                }),
+            DispatcherSelector.fromConfig("actors"));
+
+    try {
+      assertThat(asked(hanging).get(10, TimeUnit.SECONDS)).contains("all");
+    } finally {
+      disk.complete(null);
+    }
+  }
+
   private String askedByAPoller(ActorRef<Where> actor) throws Exception {
     CompletableFuture<String> answer = new CompletableFuture<>();
     Runnable ask =

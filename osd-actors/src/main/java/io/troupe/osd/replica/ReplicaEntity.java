@@ -1,5 +1,6 @@
 package io.troupe.osd.replica;
 
+import io.troupe.actors.carry.CarryingThread;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
@@ -37,11 +38,14 @@ import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Replica entity: a {@link ReplicaCore} on the disk's threads. It writes by itself; reads go to
- * further disk threads.
+ * The Replica entity: a {@link ReplicaCore} on the disk's threads. It writes by itself; reads run
+ * outside of it: a small one on the same thread once the entity is idle, others on further threads.
  */
 public final class ReplicaEntity {
   static final String ELSEWHERE = "the content is served by another OSD, or will be";
+
+  /** Waking another thread costs more than a read of this size. */
+  private static final int MAX_CARRIED_READ_BYTES = 128 << 10;
 
   /** Tells the entity to sync what it holds and stop. */
   public record Stop() implements ReplicaCommand.Local {}
@@ -367,7 +371,7 @@ public final class ReplicaEntity {
     @Override
     public void read(Extract range, Responder answer) {
       ActorRef<ReplicaCommand> self = context.getSelf();
-      disk.execute(
+      Runnable read =
           () -> {
             try {
               if (!answer.begin()) {
@@ -386,7 +390,12 @@ public final class ReplicaEntity {
             } finally {
               self.tell(new ReadDone());
             }
-          });
+          };
+      if (range.scratchBytes() <= MAX_CARRIED_READ_BYTES) {
+        CarryingThread.readLast(read, disk);
+      } else {
+        disk.execute(read);
+      }
     }
 
     @Override
