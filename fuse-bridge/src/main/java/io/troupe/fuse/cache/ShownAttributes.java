@@ -12,7 +12,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongPredicate;
 
@@ -27,7 +26,8 @@ public final class ShownAttributes {
   /** So long after a reply the kernel may not have made the inode of it yet. */
   private static final long COMING_NANOS = Duration.ofMillis(250).toNanos();
 
-  private static final Executor SOON = CompletableFuture.delayedExecutor(1, TimeUnit.MILLISECONDS);
+  /** Doubles with each attempt: the kernel may also have evicted the inode, and never makes it. */
+  private static final long FIRST_RETRY_NANOS = Duration.ofMillis(1).toNanos();
 
   private static final class Shown {
     long untilNanos;
@@ -118,7 +118,7 @@ public final class ShownAttributes {
       return Optional.empty();
     }
     CompletableFuture<Void> dropped = new CompletableFuture<>();
-    dropSoon(inode, s, dropped);
+    dropAfter(FIRST_RETRY_NANOS, inode, s, dropped);
     return Optional.of(dropped);
   }
 
@@ -127,14 +127,16 @@ public final class ShownAttributes {
     return notifier.attributes(inode) || !mayCome;
   }
 
-  private void dropSoon(long inode, Shown s, CompletableFuture<Void> dropped) {
-    SOON.execute(
-        () -> {
-          if (isDropped(inode, s)) {
-            dropped.complete(null);
-          } else {
-            dropSoon(inode, s, dropped);
-          }
-        });
+  private void dropAfter(long nanos, long inode, Shown s, CompletableFuture<Void> dropped) {
+    CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS)
+        .execute(
+            () -> {
+              if (isDropped(inode, s)) {
+                dropped.complete(null);
+              } else {
+                dropAfter(
+                    Math.min(2 * nanos, s.comingNanos - System.nanoTime()), inode, s, dropped);
+              }
+            });
   }
 }
