@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * How {@code troupe} is started, as {@code bin/troupe} does: with what {@code bin/train} has left,
- * if it has, which saves a third of the processor time of a start.
+ * How {@code troupe} is started, with the flags of {@code bin/troupe}. All processes share the
+ * cache that {@code bin/train} has made for nodes, if there is one, which saves a third of the
+ * processor time of a start.
  */
 final class Program {
   private static final List<String> JVM =
@@ -48,6 +49,11 @@ final class Program {
           List.of(
               "-XX:AOTCache=" + cache.get(),
               "-Xlog:aot=off,cds=off",
+              "-XX:+UnlockDiagnosticVMOptions",
+              "-XX:ArchiveRelocationMode=0",
+              "-XX:Tier0ProfileDelayFactor=1",
+              "-XX:Tier0InvokeNotifyFreqLog=4",
+              "-XX:Tier2InvokeNotifyFreqLog=8",
               "-jar",
               jar.get().toString()));
     } else {

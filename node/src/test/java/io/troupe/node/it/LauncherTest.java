@@ -62,6 +62,14 @@ final class LauncherTest {
   }
 
   @Test
+  void prefersTheCacheOfTheSubcommand() {
+    String ofCommands = CACHE.replace(".aot", "-command.aot");
+    Shell.run(dir, "touch -d '2026-01-03' " + CACHE + " " + ofCommands);
+
+    assertThat(start("")).contains(ofCommands).doesNotContain(CACHE);
+  }
+
+  @Test
   void startsWithoutACache() {
     assertThat(start("")).doesNotContain("AOTCache").contains("\nstatus\n");
   }
