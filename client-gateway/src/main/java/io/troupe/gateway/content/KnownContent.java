@@ -180,9 +180,7 @@ public final class KnownContent {
       return Optional.empty();
     }
     buffer(endOffset);
-    mtime = behindChanges(now);
-    writtenAt = mtime;
-    mtimeUnreported = true;
+    touch(now);
     return Optional.of(mtime);
   }
 
@@ -296,9 +294,7 @@ public final class KnownContent {
         sizeBytes = endOffset;
         sizeUnreported = true;
       }
-      mtime = behindChanges(now);
-      writtenAt = mtime;
-      mtimeUnreported = true;
+      touch(now);
       writesDone++;
     }
     writesUnderWay--;
@@ -306,6 +302,13 @@ public final class KnownContent {
       writingTo = 0;
     }
     return !lost;
+  }
+
+  /** Gives the file the modification time of a write. */
+  private void touch(FileTime now) {
+    mtime = behindChanges(now);
+    writtenAt = mtime;
+    mtimeUnreported = true;
   }
 
   /**

@@ -1,9 +1,10 @@
 /**
  * What a client has open. {@link io.troupe.gateway.opens.Opener} opens, creates and truncates;
  * {@link io.troupe.gateway.opens.Handles} has the handles; {@link
- * io.troupe.gateway.opens.OpensAtMrc} has the MRCs count them: tells them once more where one began
- * anew, and closes until they are answered. {@link io.troupe.gateway.opens.OpenAhead} and {@link
- * io.troupe.gateway.opens.ContentPrefetch} open and read files ahead of a directory scan.
+ * io.troupe.gateway.opens.OpensAtMrc} has the MRCs count them. It reports the opens again after an
+ * MRC restarts, and resends closes until they are answered. {@link
+ * io.troupe.gateway.opens.OpenAhead} and {@link io.troupe.gateway.opens.ContentPrefetch} open and
+ * read files ahead of a directory scan.
  */
 @NullMarked
 package io.troupe.gateway.opens;

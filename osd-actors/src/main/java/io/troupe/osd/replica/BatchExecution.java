@@ -34,11 +34,6 @@ import org.slf4j.LoggerFactory;
 final class BatchExecution {
   private static final Logger LOG = LoggerFactory.getLogger(BatchExecution.class);
 
-  /** The pause and the attempts that an entity grants an overloaded log. */
-  private static final Duration BUSY_RETRY = Duration.ofMillis(50);
-
-  private static final int BUSY_TRIES = 60;
-
   /** A write that awaits its commit. It owns the file until {@link #close}. */
   private record Staged(int index, FileObjects objects, Ranks ranks, long rank) {
     void close() {
@@ -88,7 +83,7 @@ final class BatchExecution {
     List<Staged> staged = new ArrayList<>();
     try {
       batch.members().forEach(member -> serve(member, staged));
-      commit(staged, BUSY_TRIES);
+      commit(staged, Commits.BUSY_TRIES);
     } catch (RuntimeException e) {
       LOG.error("volume={} event=batch-failed", carrier.request().file().volume(), e);
       staged.forEach(Staged::close);
@@ -196,7 +191,7 @@ final class BatchExecution {
     if (again.isEmpty()) {
       reply();
     } else {
-      disk.after(BUSY_RETRY, () -> commit(again, tries - 1));
+      disk.after(Commits.BUSY_RETRY, () -> commit(again, tries - 1));
     }
   }
 

@@ -36,10 +36,10 @@ final class Commits {
   private static final Duration STOP_RETRY = Duration.ofMillis(300);
 
   /** The log has more to write than it takes in, which passes. */
-  private static final Duration BUSY_RETRY = Duration.ofMillis(50);
+  static final Duration BUSY_RETRY = Duration.ofMillis(50);
 
   /** Then those who wait are told to ask again. */
-  private static final int BUSY_TRIES = 60;
+  static final int BUSY_TRIES = 60;
 
   private static final Duration CLEAR_RETRY = Duration.ofSeconds(1);
 
