@@ -470,6 +470,8 @@
             <compilerArgs>
               <!-- The module lint has the warnings and checkers. -->
               <arg>-proc:none</arg>
+              <!-- Like the package node.desugar, this avoids method handles, which are slow in a new JVM. -->
+              <arg>-XDstringConcat=inline</arg>
               <arg>-J-XX:TieredStopAtLevel=1</arg>
               <arg>-J-XX:+UseSerialGC</arg>
               <!-- The first compiler archives its classes, so that the others start sooner. -->

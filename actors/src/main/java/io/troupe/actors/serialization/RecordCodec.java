@@ -1,5 +1,6 @@
 package io.troupe.actors.serialization;
 
+import org.agrona.UnsafeApi;
 import com.esotericsoftware.kryo.kryo5.Kryo;
 import com.esotericsoftware.kryo.kryo5.Serializer;
 import com.esotericsoftware.kryo.kryo5.io.Input;
@@ -53,6 +54,15 @@ final class RecordCodec extends Serializer<Object> {
   /** Of a length that is written before it is known; as many bytes as the largest record needs. */
   private static final int WIDE = 4;
 
+  /** Shared by all Kryo instances, so that the JVM compiles each handle once. */
+  private static final ClassValue<MethodHandle> CONSTRUCTORS =
+      new ClassValue<>() {
+        @Override
+        protected MethodHandle computeValue(Class<?> type) {
+          return canonicalConstructor(type);
+        }
+      };
+
   private final Class<?> type;
   private final Values values;
   private final Format format;
@@ -69,7 +79,13 @@ final class RecordCodec extends Serializer<Object> {
   /** Of what lists, sets and optionals hold, which no constructor checks. */
   private final Class<?>[] elementTypes;
 
-  private final MethodHandle[] accessors;
+
+  /**
+   * Fields are read by offset. A method handle for each would be a class of its own that the JVM
+   * has to generate and compile, and slow until then.
+   */
+  private final long[] offsets;
+
   private final MethodHandle constructor;
 
   RecordCodec(Class<?> type, Values values, Format format) {
@@ -85,23 +101,31 @@ final class RecordCodec extends Serializer<Object> {
         Arrays.stream(components).map(RecordCodec::elementType).toArray(Class<?>[]::new);
     this.first = countFirst(components);
     this.lengthBytes = Arrays.stream(kinds).anyMatch(RecordCodec::mayBeLong) ? WIDE : 1;
+    this.offsets =
+        Arrays.stream(components).mapToLong(c -> offsetOf(type, c.getName())).toArray();
+    this.constructor = CONSTRUCTORS.get(type);
+  }
+
+  private static long offsetOf(Class<?> type, String field) {
     try {
-      MethodHandles.Lookup lookup = MethodHandles.privateLookupIn(type, MethodHandles.lookup());
-      accessors = new MethodHandle[components.length];
-      for (int i = 0; i < components.length; i++) {
-        accessors[i] =
-            lookup
-                .unreflect(components[i].getAccessor())
-                .asType(MethodType.methodType(Object.class, Object.class));
-      }
-      Constructor<?> canonical = type.getDeclaredConstructor(componentTypes);
-      constructor =
-          lookup
-              .unreflectConstructor(canonical)
-              .asSpreader(Object[].class, components.length)
-              .asType(MethodType.methodType(Object.class, Object[].class));
-    } catch (ReflectiveOperationException e) {
+      return UnsafeApi.objectFieldOffset(type.getDeclaredField(field));
+    } catch (NoSuchFieldException e) {
       throw new SerializationException("cannot reach the components of " + type.getName(), e);
+    }
+  }
+
+  private static MethodHandle canonicalConstructor(Class<?> type) {
+    Class<?>[] parameters =
+        Arrays.stream(type.getRecordComponents())
+            .map(RecordComponent::getType)
+            .toArray(Class<?>[]::new);
+    try {
+      return MethodHandles.privateLookupIn(type, MethodHandles.lookup())
+          .unreflectConstructor(type.getDeclaredConstructor(parameters))
+          .asSpreader(Object[].class, parameters.length)
+          .asType(MethodType.methodType(Object.class, Object[].class));
+    } catch (ReflectiveOperationException e) {
+      throw new SerializationException("cannot reach the constructor of " + type.getName(), e);
     }
   }
 
@@ -217,7 +241,7 @@ final class RecordCodec extends Serializer<Object> {
     for (int i = 0; i < lengthBytes; i++) {
       out.writeByte(0);
     }
-    writeComponents(kryo, out, record);
+    writeComponents(kryo, out, type.cast(record)); // the offsets are valid for no other type
     int length = out.position() - start - lengthBytes;
     int needed = lengthBytes;
     while (length >>> (7 * needed) != 0) {
@@ -243,23 +267,22 @@ final class RecordCodec extends Serializer<Object> {
 
   private void writeComponents(Kryo kryo, Output out, Object record) {
     for (int i = 0; i < kinds.length; i++) {
-      Object v = component(record, i);
       switch (kinds[i]) {
-        case LONG -> out.writeLong((Long) v);
-        case INT -> out.writeInt((Integer) v);
-        case BOOLEAN -> out.writeBoolean((Boolean) v);
-        case TEXT -> values.writeText(out, (String) v);
-        case BYTES -> values.writeBytes(out, (byte[]) v);
-        case LIST -> values.writeList(kryo, out, (List<?>) v);
-        case SET -> values.writeList(kryo, out, List.copyOf((Set<?>) v));
-        case OPTIONAL -> values.writeOptional(kryo, out, (Optional<?>) v);
-        case OPTIONAL_INT -> values.writeOptionalInt(out, (OptionalInt) v);
-        case ACTOR -> values.writeActor(kryo, out, (ActorRef<?>) v);
-        case UUID -> values.writeUuid(out, (UUID) v);
-        case DURATION -> values.writeDuration(out, (Duration) v);
-        case INSTANT -> values.writeInstant(out, (Instant) v);
-        case FINAL -> kryo.writeObject(out, v);
-        case ANY -> values.writeAny(kryo, out, v);
+        case LONG -> out.writeLong(UnsafeApi.getLong(record, offsets[i]));
+        case INT -> out.writeInt(UnsafeApi.getInt(record, offsets[i]));
+        case BOOLEAN -> out.writeBoolean(UnsafeApi.getBoolean(record, offsets[i]));
+        case TEXT -> values.writeText(out, (String) component(record, i));
+        case BYTES -> values.writeBytes(out, (byte[]) component(record, i));
+        case LIST -> values.writeList(kryo, out, (List<?>) component(record, i));
+        case SET -> values.writeList(kryo, out, List.copyOf((Set<?>) component(record, i)));
+        case OPTIONAL -> values.writeOptional(kryo, out, (Optional<?>) component(record, i));
+        case OPTIONAL_INT -> values.writeOptionalInt(out, (OptionalInt) component(record, i));
+        case ACTOR -> values.writeActor(kryo, out, (ActorRef<?>) component(record, i));
+        case UUID -> values.writeUuid(out, (UUID) component(record, i));
+        case DURATION -> values.writeDuration(out, (Duration) component(record, i));
+        case INSTANT -> values.writeInstant(out, (Instant) component(record, i));
+        case FINAL -> kryo.writeObject(out, component(record, i));
+        case ANY -> values.writeAny(kryo, out, component(record, i));
       }
     }
   }
@@ -314,12 +337,7 @@ final class RecordCodec extends Serializer<Object> {
   }
 
   private Object component(Object record, int i) {
-    Object v;
-    try {
-      v = (Object) accessors[i].invokeExact(record);
-    } catch (Throwable e) {
-      throw new SerializationException("cannot read a component of " + type.getName(), e);
-    }
+    Object v = UnsafeApi.getReference(record, offsets[i]);
     if (v == null) {
       throw new SerializationException(
           "null in " + type.getName() + "." + type.getRecordComponents()[i].getName());

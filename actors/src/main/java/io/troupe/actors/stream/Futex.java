@@ -1,5 +1,7 @@
 package io.troupe.actors.stream;
 
+import org.jspecify.annotations.Nullable;
+import java.util.Objects;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
@@ -34,10 +36,8 @@ final class Futex {
   private static final long FUTEX = NUMBER.orElse(0L);
 
   /** Programs that use the client may run without native access: no reason to warn, or to fail. */
-  private static final Optional<MethodHandle> CALL =
-      Futex.class.getModule().isNativeAccessEnabled()
-          ? NUMBER.map(n -> handle())
-          : Optional.empty();
+  private static final @Nullable MethodHandle CALL =
+      Futex.class.getModule().isNativeAccessEnabled() && NUMBER.isPresent() ? handle() : null;
 
   private Futex() {}
 
@@ -51,7 +51,7 @@ final class Futex {
   }
 
   static boolean isThere() {
-    return CALL.isPresent();
+    return CALL != null;
   }
 
   /** Returns at once where the word is another, and at the latest after that time. */
@@ -71,7 +71,7 @@ final class Futex {
   /** Whatever is wrong, the sleeper looks again and the waker has done what it can. */
   private static void call(MemorySegment word, int operation, int value, MemorySegment limit) {
     try {
-      long unused = (long) CALL.orElseThrow().invokeExact(FUTEX, word, operation, value, limit);
+      long unused = (long) Objects.requireNonNull(CALL).invokeExact(FUTEX, word, operation, value, limit);
     } catch (RuntimeException | Error e) {
       throw e;
     } catch (Throwable e) {

@@ -1,0 +1,14 @@
+/**
+ * A build step that replaces {@code invokedynamic} in the node's jar with plain calls. It is not
+ * part of the running program.
+ *
+ * <p>Lambdas, record methods and pattern switches are fast only after the optimizing compiler has
+ * inlined their method handles. Until then each capturing lambda costs a call into the JVM, and the
+ * handles themselves have to be generated and compiled. Most of a request's path stays in that
+ * state for the first minutes of a process. Start reading at {@link
+ * io.troupe.node.desugar.Desugar}.
+ */
+@NullMarked
+package io.troupe.node.desugar;
+
+import org.jspecify.annotations.NullMarked;
