@@ -1,6 +1,5 @@
 package io.troupe.actors.serialization;
 
-import org.agrona.UnsafeApi;
 import com.esotericsoftware.kryo.kryo5.Kryo;
 import com.esotericsoftware.kryo.kryo5.Serializer;
 import com.esotericsoftware.kryo.kryo5.io.Input;
@@ -8,7 +7,6 @@ import com.esotericsoftware.kryo.kryo5.io.Output;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
-import java.lang.reflect.Constructor;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -20,6 +18,7 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
+import org.agrona.UnsafeApi;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 
@@ -79,7 +78,6 @@ final class RecordCodec extends Serializer<Object> {
   /** Of what lists, sets and optionals hold, which no constructor checks. */
   private final Class<?>[] elementTypes;
 
-
   /**
    * Fields are read by offset. A method handle for each would be a class of its own that the JVM
    * has to generate and compile, and slow until then.
@@ -101,8 +99,7 @@ final class RecordCodec extends Serializer<Object> {
         Arrays.stream(components).map(RecordCodec::elementType).toArray(Class<?>[]::new);
     this.first = countFirst(components);
     this.lengthBytes = Arrays.stream(kinds).anyMatch(RecordCodec::mayBeLong) ? WIDE : 1;
-    this.offsets =
-        Arrays.stream(components).mapToLong(c -> offsetOf(type, c.getName())).toArray();
+    this.offsets = Arrays.stream(components).mapToLong(c -> offsetOf(type, c.getName())).toArray();
     this.constructor = CONSTRUCTORS.get(type);
   }
 

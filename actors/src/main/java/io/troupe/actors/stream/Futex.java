@@ -1,7 +1,5 @@
 package io.troupe.actors.stream;
 
-import org.jspecify.annotations.Nullable;
-import java.util.Objects;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
@@ -11,8 +9,10 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sleep by a word of memory that several processes may have in common.
@@ -71,7 +71,8 @@ final class Futex {
   /** Whatever is wrong, the sleeper looks again and the waker has done what it can. */
   private static void call(MemorySegment word, int operation, int value, MemorySegment limit) {
     try {
-      long unused = (long) Objects.requireNonNull(CALL).invokeExact(FUTEX, word, operation, value, limit);
+      long unused =
+          (long) Objects.requireNonNull(CALL).invokeExact(FUTEX, word, operation, value, limit);
     } catch (RuntimeException | Error e) {
       throw e;
     } catch (Throwable e) {

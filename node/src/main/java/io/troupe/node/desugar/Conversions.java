@@ -40,7 +40,8 @@ final class Conversions {
 
   private static void unbox(CodeBuilder code, ClassDesc from, ClassDesc to) {
     ClassDesc value = from.equals(CD_Character) ? CD_char : to;
-    ClassDesc owner = value.equals(CD_char) || value.equals(CD_boolean) ? wrapper(value) : CD_Number;
+    ClassDesc owner =
+        value.equals(CD_char) || value.equals(CD_boolean) ? wrapper(value) : CD_Number;
     code.checkcast(owner)
         .invokevirtual(owner, value.displayName() + "Value", MethodTypeDesc.of(value));
     convert(code, value, to);

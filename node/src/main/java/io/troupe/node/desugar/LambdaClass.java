@@ -95,7 +95,10 @@ record LambdaClass(ClassDesc name, ClassDesc nestHost, InvokeDynamicInstruction 
             ACC_STATIC,
             c -> create(c).putstatic(name, INSTANCE, name).return_())
         .withMethodBody(
-            FACTORY, site.typeSymbol(), ACC_STATIC, c -> c.getstatic(name, INSTANCE, name).areturn());
+            FACTORY,
+            site.typeSymbol(),
+            ACC_STATIC,
+            c -> c.getstatic(name, INSTANCE, name).areturn());
   }
 
   private CodeBuilder create(CodeBuilder code) {
