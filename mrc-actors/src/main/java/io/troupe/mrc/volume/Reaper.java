@@ -65,7 +65,7 @@ final class Reaper {
   private record Deleted(long inode, boolean everywhere) implements Command {}
 
   /** So long new garbage waits for more, unless there is enough for all that may be under way. */
-  static final Duration COLLECTING = Duration.ofMillis(100);
+  static final Duration COLLECTING = Duration.ofMillis(400);
 
   /** From so many files on an OSD is asked for all at once: it may leave each to be asked for. */
   static final int LEAST_TOGETHER = 4;

@@ -287,7 +287,7 @@ public final class ObjectStore implements AutoCloseable {
 
   /** See {@link Deletions#of}. */
   CompletionStage<List<FileId>> delete(List<FileId> unused) {
-    return new Deletions(this, background).of(unused);
+    return syncer.asOneDeletion(() -> new Deletions(this, background).of(unused));
   }
 
   /**

@@ -1,6 +1,8 @@
 package io.troupe.osd.store;
 
 import java.util.Arrays;
+import java.util.Comparator;
+import java.util.stream.IntStream;
 
 /**
  * Blocks in segments, as runs that lie behind each other: thousands of them cost as much as one.
@@ -20,8 +22,10 @@ final class Runs {
   private long[] locations = new long[2];
   private int[] lengths = new int[2];
   private int size;
+  private long total;
 
   Runs add(long location, int blocks) {
+    total += blocks;
     if (size > 0 && locations[size - 1] + lengths[size - 1] == location) {
       lengths[size - 1] += blocks;
     } else {
@@ -46,6 +50,16 @@ final class Runs {
     return this;
   }
 
+  /** The same blocks in ascending order, with all neighbours joined. */
+  Runs joined() {
+    Runs joined = new Runs();
+    IntStream.range(0, size)
+        .boxed()
+        .sorted(Comparator.comparingLong(i -> locations[i]))
+        .forEach(i -> joined.add(locations[i], lengths[i]));
+    return joined;
+  }
+
   boolean isEmpty() {
     return size == 0;
   }
@@ -61,10 +75,6 @@ final class Runs {
   }
 
   long blocks() {
-    long sum = 0;
-    for (int i = 0; i < size; i++) {
-      sum += lengths[i];
-    }
-    return sum;
+    return total;
   }
 }

@@ -47,6 +47,16 @@ final class Segments implements AutoCloseable {
    */
   private static final int FREED_TOGETHER = 256;
 
+  /**
+   * While the disk has ample space, scattered blocks wait for a pause or for this part of a
+   * segment: 64 MiB of 256. Each costs a hole of its own on every replica, unless its neighbours or
+   * its whole segment become free meanwhile. What waits at a restart is freed with its segment at
+   * the latest.
+   */
+  private static final int SCATTERED_TOGETHER = 4;
+
+  private static final long AMPLE_BYTES = 4L << 30;
+
   private final BlockDisk disk;
   private final Lineage lineage;
   private final int blocksPerSegment;
@@ -63,6 +73,9 @@ final class Segments implements AutoCloseable {
 
   /** Freed, and not given back yet; under the lock above. */
   private Runs collected = new Runs();
+
+  private boolean hasCollectedLately;
+  private volatile boolean hasAmpleSpace;
 
   /** The index refers to them, and they are not here: others may have them. */
   private final Set<Integer> missing = ConcurrentHashMap.newKeySet();
@@ -261,7 +274,9 @@ final class Segments implements AutoCloseable {
     Runs together;
     synchronized (collecting) {
       collected.addAll(blocks);
-      if (collected.blocks() < blocksPerSegment / FREED_TOGETHER) {
+      hasCollectedLately = true;
+      int part = mayWait() ? SCATTERED_TOGETHER : FREED_TOGETHER;
+      if (collected.blocks() < blocksPerSegment / part) {
         return;
       }
       together = collected;
@@ -274,10 +289,28 @@ final class Segments implements AutoCloseable {
     }
   }
 
-  /** Gives back what has not come to enough for that yet. */
+  private boolean mayWait() {
+    return hasAmpleSpace && collected.blocks() < (long) SMALL_BLOCKS * collected.size();
+  }
+
+  private void checkSpace() {
+    try {
+      hasAmpleSpace = space.freeBytes() >= AMPLE_BYTES;
+    } catch (IOException e) {
+      hasAmpleSpace = false;
+    }
+  }
+
+  /** Gives back what has not come to enough for that yet; to be called periodically. */
   void giveBackRest() {
+    checkSpace();
     Runs rest;
     synchronized (collecting) {
+      boolean isBusy = hasCollectedLately && collected.size() > FREED_TOGETHER;
+      hasCollectedLately = false;
+      if (isBusy && mayWait()) {
+        return;
+      }
       rest = collected;
       collected = new Runs();
     }
@@ -289,11 +322,13 @@ final class Segments implements AutoCloseable {
 
   private void giveBack(Runs blocks) {
     Map<Integer, List<ByteRange>> bySegment = new TreeMap<>();
-    blocks.forEach(
-        (location, count) ->
-            bySegment
-                .computeIfAbsent(BlockMap.segmentOf(location), id -> new ArrayList<>())
-                .add(Segment.range(BlockMap.blockOf(location), count)));
+    blocks
+        .joined()
+        .forEach(
+            (location, count) ->
+                bySegment
+                    .computeIfAbsent(BlockMap.segmentOf(location), id -> new ArrayList<>())
+                    .add(Segment.range(BlockMap.blockOf(location), count)));
     bySegment.forEach(this::giveBack);
     freed.addAndGet(-blocks.size());
     space.changed();

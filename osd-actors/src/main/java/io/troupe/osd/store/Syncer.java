@@ -17,6 +17,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -38,6 +39,9 @@ final class Syncer {
       Durability durability,
       CompletableFuture<Void> done) {}
 
+  /** Collectors that overlap all the time must not hold deletions back for ever. */
+  private static final int MAX_HELD = 1024;
+
   private final Segments segments;
   private final ObjectIndex index;
   private final DiskFaults faults;
@@ -48,6 +52,8 @@ final class Syncer {
   private final AtomicLong lastLogged = new AtomicLong();
 
   private final AtomicLong lastSynced = new AtomicLong();
+
+  private final AtomicInteger collectors = new AtomicInteger();
 
   // Under the lock of this.
   private List<Request> waiting = new ArrayList<>();
@@ -87,9 +93,7 @@ final class Syncer {
     }
     if (dirtySegments.isEmpty() && change.record().filter(FileRecord::isDeleted).isPresent()) {
       deletions.add(r);
-      if (!deleting) {
-        commitDeletions();
-      }
+      commitDeletions();
       return r.done();
     }
     if (dirtySegments.isEmpty() && !grouping) {
@@ -120,7 +124,21 @@ final class Syncer {
     }
   }
 
+  /** Puts the deletions that an action submits into one commit. The action may read the disk. */
+  <T> T asOneDeletion(Supplier<T> submitting) {
+    collectors.incrementAndGet();
+    try {
+      return submitting.get();
+    } finally {
+      collectors.decrementAndGet();
+      commitDeletions();
+    }
+  }
+
   private synchronized void commitDeletions() {
+    if (deleting || deletions.isEmpty() || (collectors.get() > 0 && deletions.size() < MAX_HELD)) {
+      return;
+    }
     List<Request> group = deletions;
     deletions = new ArrayList<>();
     deleting = true;
@@ -138,10 +156,8 @@ final class Syncer {
   }
 
   private synchronized void deletionsEnded() {
-    deleting = !deletions.isEmpty();
-    if (deleting) {
-      commitDeletions();
-    }
+    deleting = false;
+    commitDeletions();
   }
 
   boolean isCommitting(FileId file) {

@@ -73,7 +73,7 @@ final class DeletionsTest {
 
     assertThat(done(store.delete(FILES))).isEqualTo(FILES);
 
-    assertThat(store.commits() - before).isEqualTo(2);
+    assertThat(store.commits() - before).isEqualTo(1);
     assertThat(store.allocatedBlocks()).isZero();
     store.losePower();
     store.hold(false);
@@ -135,7 +135,8 @@ final class DeletionsTest {
 
     store.failHeld(StoreException.Kind.OVERLOADED);
 
-    assertThat(done(deleted)).isEqualTo(OTHERS);
+    assertThat(done(deleted)).isEmpty();
+    assertThat(done(store.delete(OTHERS))).isEqualTo(OTHERS);
     assertThat(store.allocatedBlocks()).isOne();
     store.refuse(Optional.of(StoreException.Kind.OVERLOADED));
     assertThat(done(store.delete(List.of(FIRST)))).isEmpty();

@@ -228,6 +228,10 @@ public final class SimStore {
     return store.contentBytes();
   }
 
+  void setFreeBytes(long bytes) {
+    disk.leave(bytes);
+  }
+
   public List<FileId> toBeCleared() {
     return store.toBeCleared();
   }
