@@ -14,6 +14,7 @@ import io.troupe.gateway.io.BoundedIo;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.ports.Mrc;
+import io.troupe.testkit.Seeds;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,11 +24,9 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
-import net.jqwik.api.ShrinkingMode;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.junit.jupiter.api.Test;
 
 /**
  * Two writers, somebody who flushes and somebody who truncates, in any order of what happens: after
@@ -225,87 +224,111 @@ final class VolumeFileSystemSimTest {
     }
   }
 
-  @Property(tries = 400, shrinking = ShrinkingMode.OFF)
-  void flushesAreDurableWhateverGetsLost(@ForAll long seed) {
-    Run run = new Run(seed);
-    run.cluster.lossPercent = 3;
-    run.cluster.busyPercent = 10;
+  @Test
+  void flushesAreDurableWhateverGetsLost() {
+    Seeds.each(
+        400,
+        seed -> {
+          Run run = new Run(seed);
+          run.cluster.lossPercent = 3;
+          run.cluster.busyPercent = 10;
 
-    run.run();
-    run.end();
+          run.run();
+          run.end();
 
-    run.history.check(run.cluster, Long.MAX_VALUE);
+          run.history.check(run.cluster, Long.MAX_VALUE);
+        });
   }
 
-  @Property(tries = 400, shrinking = ShrinkingMode.OFF)
-  void truncatesAndWritesHappenOneAfterTheOther(@ForAll long seed) {
-    Run run = new Run(seed);
-    run.truncates = true;
-    run.cluster.lossPercent = 2;
+  @Test
+  void truncatesAndWritesHappenOneAfterTheOther() {
+    Seeds.each(
+        400,
+        seed -> {
+          Run run = new Run(seed);
+          run.truncates = true;
+          run.cluster.lossPercent = 2;
 
-    run.run();
-    run.end();
+          run.run();
+          run.end();
 
-    run.history.check(run.cluster, Long.MAX_VALUE);
+          run.history.check(run.cluster, Long.MAX_VALUE);
+        });
   }
 
-  @Property(tries = 400, shrinking = ShrinkingMode.OFF)
-  void aFlushThatSucceedsHasLostNothingToARestart(@ForAll long seed) {
-    Run run = new Run(seed);
-    run.restarts = true;
+  @Test
+  void aFlushThatSucceedsHasLostNothingToARestart() {
+    Seeds.each(
+        400,
+        seed -> {
+          Run run = new Run(seed);
+          run.restarts = true;
 
-    run.run();
-    run.end();
+          run.run();
+          run.end();
+        });
   }
 
-  @Property(tries = 1_000, shrinking = ShrinkingMode.OFF)
-  void anFsyncMakesDurableWhatClosesHaveLeftToDisks(@ForAll long seed) {
-    Run run = new Run(seed, MetadataDurability.INTERVAL);
-    run.restarts = seed % 4 != 0;
-    run.sim.soon(run::closer);
+  @Test
+  void anFsyncMakesDurableWhatClosesHaveLeftToDisks() {
+    Seeds.each(
+        1_000,
+        seed -> {
+          Run run = new Run(seed, MetadataDurability.INTERVAL);
+          run.restarts = seed % 4 != 0;
+          run.sim.soon(run::closer);
 
-    run.run();
+          run.run();
 
-    if (!run.restarts) {
-      assertThat(run.flushesWell).isPositive();
-    }
-    run.end();
+          if (!run.restarts) {
+            assertThat(run.flushesWell).isPositive();
+          }
+          run.end();
+        });
   }
 
-  @Property(tries = 200, shrinking = ShrinkingMode.OFF)
-  void disksThatStandStillMakeEverythingSlowAndNothingFail(@ForAll long seed) {
-    MetadataDurability durability =
-        seed % 2 == 0 ? MetadataDurability.ALWAYS : MetadataDurability.INTERVAL;
-    Run run = new Run(seed, durability, Duration.ofSeconds(60), Duration.ofSeconds(30));
-    run.failsNever = true;
-    run.truncates = seed % 3 == 0;
-    run.sim.after(
-        Duration.ofMillis(run.sim.random.nextInt(20)),
-        () -> run.cluster.standStill(Duration.ofSeconds(40)));
+  @Test
+  void disksThatStandStillMakeEverythingSlowAndNothingFail() {
+    Seeds.each(
+        200,
+        seed -> {
+          MetadataDurability durability =
+              seed % 2 == 0 ? MetadataDurability.ALWAYS : MetadataDurability.INTERVAL;
+          Run run = new Run(seed, durability, Duration.ofSeconds(60), Duration.ofSeconds(30));
+          run.failsNever = true;
+          run.truncates = seed % 3 == 0;
+          run.sim.after(
+              Duration.ofMillis(run.sim.random.nextInt(20)),
+              () -> run.cluster.standStill(Duration.ofSeconds(40)));
 
-    run.run();
+          run.run();
 
-    assertThat(run.sim.nanos()).isGreaterThan(Duration.ofSeconds(40).toNanos());
-    assertThat(run.flushesWell).isPositive();
-    run.end();
-    if (durability == MetadataDurability.ALWAYS) {
-      run.history.check(run.cluster, Long.MAX_VALUE);
-    }
+          assertThat(run.sim.nanos()).isGreaterThan(Duration.ofSeconds(40).toNanos());
+          assertThat(run.flushesWell).isPositive();
+          run.end();
+          if (durability == MetadataDurability.ALWAYS) {
+            run.history.check(run.cluster, Long.MAX_VALUE);
+          }
+        });
   }
 
-  @Property(tries = 100, shrinking = ShrinkingMode.OFF)
-  void aFileThatIsRenamedAndUnlinkedIsWrittenAsBefore(@ForAll long seed) {
-    Run run = new Run(seed);
-    run.sim.soon(() -> run.fs.rename(1, NAME, 1, Name.of("g"), RenameMode.REPLACE));
-    run.sim.soon(() -> run.fs.unlink(1, NAME));
+  @Test
+  void aFileThatIsRenamedAndUnlinkedIsWrittenAsBefore() {
+    Seeds.each(
+        100,
+        seed -> {
+          Run run = new Run(seed);
+          run.sim.soon(() -> run.fs.rename(1, NAME, 1, Name.of("g"), RenameMode.REPLACE));
+          run.sim.soon(() -> run.fs.unlink(1, NAME));
 
-    run.run();
+          run.run();
 
-    assertThat(run.cluster.unlinked).isTrue();
-    assertThat(run.flushesWell).isPositive();
-    run.history.check(run.cluster, 0);
-    run.end();
-    assertThat(run.cluster.deleted).isTrue();
+          assertThat(run.cluster.unlinked).isTrue();
+          assertThat(run.flushesWell).isPositive();
+          run.history.check(run.cluster, 0);
+          run.end();
+          assertThat(run.cluster.deleted).isTrue();
+        });
   }
 
   /** Applications that open, close and open again, while the MRC begins anew now and then. */
@@ -370,18 +393,26 @@ final class VolumeFileSystemSimTest {
     return openers;
   }
 
-  @Property(tries = 1_000, shrinking = ShrinkingMode.OFF)
-  void aVolumeThatBeginsAnewComesToCountWhatIsOpen(@ForAll long seed) {
-    Openers openers = openers(seed, 0);
+  @Test
+  void aVolumeThatBeginsAnewComesToCountWhatIsOpen() {
+    Seeds.each(
+        1_000,
+        seed -> {
+          Openers openers = openers(seed, 0);
 
-    assertThat(openers.run.cluster.opens).isEqualTo(openers.open.size());
+          assertThat(openers.run.cluster.opens).isEqualTo(openers.open.size());
+        });
   }
 
   /** What is lost may leave an open too many, until the session ends; never one too few. */
-  @Property(tries = 1_000, shrinking = ShrinkingMode.OFF)
-  void noOpenIsForgottenWhateverGetsLost(@ForAll long seed) {
-    Openers openers = openers(seed, 3);
+  @Test
+  void noOpenIsForgottenWhateverGetsLost() {
+    Seeds.each(
+        1_000,
+        seed -> {
+          Openers openers = openers(seed, 3);
 
-    assertThat(openers.run.cluster.opens).isGreaterThanOrEqualTo(openers.open.size());
+          assertThat(openers.run.cluster.opens).isGreaterThanOrEqualTo(openers.open.size());
+        });
   }
 }

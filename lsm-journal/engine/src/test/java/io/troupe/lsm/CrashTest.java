@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.disk.SimDisk;
+import io.troupe.testkit.TestLength;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
@@ -23,9 +24,12 @@ import org.junit.jupiter.params.provider.EnumSource;
 class CrashTest {
 
   private static final int KEYS = 40;
+  private static final int ALL_SEEDS = 6;
   private static final List<Long> SEEDS =
       System.getProperty("seed") == null
-          ? LongStream.rangeClosed(1, Long.getLong("seeds", 6)).boxed().toList()
+          ? LongStream.rangeClosed(1, Long.getLong("seeds", TestLength.of(2, ALL_SEEDS)))
+              .boxed()
+              .toList()
           : List.of(Long.getLong("seed"));
 
   /** What a workload knows when it ended. */
@@ -44,7 +48,7 @@ class CrashTest {
   void noticesSyncsThatAreLeftOut(SimDisk.Sync sync) {
     assertThatThrownBy(
             () -> {
-              for (long seed : SEEDS) {
+              for (long seed = 1; seed <= ALL_SEEDS; seed++) {
                 crashEverywhere(seed, sync);
               }
             })

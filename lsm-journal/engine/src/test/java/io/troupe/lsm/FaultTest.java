@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.lsm.disk.SimDisk;
+import io.troupe.testkit.TestLength;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,7 +19,7 @@ class FaultTest {
 
   @Test
   void acknowledgesNothingAfterAFailedWriteOrSync() throws IOException {
-    for (long at = 0; at < 400; at++) {
+    for (long at = 0; at < 400; at += TestLength.of(3, 1)) {
       var random = new Random(at);
       SimDisk disk = new SimDisk(at, 1L << 30).failAt(at);
       var model = new Model();
@@ -59,7 +60,7 @@ class FaultTest {
    */
   @Test
   void losesNothingThatIsBuiltUponWhatAFailedSyncLeftInThePageCache() throws IOException {
-    for (long at = 0; at < 400; at++) {
+    for (long at = 0; at < 400; at += TestLength.of(3, 1)) {
       var random = new Random(at);
       SimDisk disk = new SimDisk(at, 1L << 30).failAt(at);
       var model = new Model();

@@ -73,7 +73,8 @@ final class TroupeProcess implements AutoCloseable {
     if (build.isEmpty()) {
       return start(readyMark, args);
     }
-    String classes = build.get() + File.pathSeparator + System.getProperty("java.class.path");
+    String rest = JAR.isEmpty() ? System.getProperty("java.class.path") : JAR;
+    String classes = build.get() + File.pathSeparator + rest;
     return run(readyMark, command(List.of(), classes, args));
   }
 
@@ -89,7 +90,14 @@ final class TroupeProcess implements AutoCloseable {
   private static List<String> command(List<String> args) {
     return JAR.isEmpty()
         ? command(List.of(), System.getProperty("java.class.path"), args)
-        : command(List.of(TrainedJvm.OPTION, "-Xlog:aot=off,cds=off"), JAR, args);
+        : command(
+            List.of(
+                TrainedJvm.OPTION,
+                "-Xlog:aot=off,cds=off",
+                "-XX:+UnlockDiagnosticVMOptions",
+                "-XX:ArchiveRelocationMode=0"),
+            JAR,
+            args);
   }
 
   private static List<String> command(List<String> options, String classPath, List<String> args) {

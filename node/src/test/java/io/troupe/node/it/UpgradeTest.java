@@ -12,6 +12,7 @@ import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.Configuration;
 import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import io.troupe.testkit.TestLength;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -28,7 +29,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * A cluster is given a newer version node by node, while a program of the old one works with it.
@@ -150,8 +151,13 @@ final class UpgradeTest {
     }
   }
 
+  /** Whether the upgrade begins with the oldest node, which is the harder case. */
+  static List<Boolean> orders() {
+    return TestLength.isFull() ? List.of(true, false) : List.of(true);
+  }
+
   @ParameterizedTest
-  @ValueSource(booleans = {true, false})
+  @MethodSource("orders")
   void nodeByNodeWhileItIsUsed(boolean fromTheFirst) {
     List<CompletableFuture<TroupeProcess>> founders = new ArrayList<>();
     for (int i = 0; i < NODES; i++) {

@@ -6,6 +6,7 @@ import io.troupe.lsm.range.RangeTombstones;
 import io.troupe.lsm.version.TableMeta;
 import io.troupe.lsm.version.Version;
 import io.troupe.lsm.version.VersionEdit;
+import io.troupe.testkit.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -16,8 +17,7 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
-import net.jqwik.api.ForAll;
-import net.jqwik.api.Property;
+import org.junit.jupiter.api.Test;
 
 /**
  * The picker over tables that are maps, with up to three compactions in progress that end in any
@@ -40,8 +40,12 @@ class CompactionSimTest {
   private long sequence;
   private long files;
 
-  @Property(tries = 60)
-  void keepsTheNewestOfAllAndComesToRest(@ForAll long seed) throws IOException {
+  @Test
+  void keepsTheNewestOfAllAndComesToRest() {
+    Seeds.each(60, seed -> new CompactionSimTest().run(seed));
+  }
+
+  private void run(long seed) throws IOException {
     var random = new Random(seed);
     int span = random.nextBoolean() ? KEYS : 60;
     List<Compaction> running = new ArrayList<>();
