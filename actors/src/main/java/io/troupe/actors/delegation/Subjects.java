@@ -27,11 +27,6 @@ public final class Subjects {
     return Long.MIN_VALUE | ((directory * 0x9e3779b97f4a7c15L) & ~OF_NAME);
   }
 
-  /** Nor a higher one. */
-  public static long lastIn(long directory) {
-    return firstIn(directory) | OF_NAME;
-  }
-
   /** Of a name {@link #firstIn} its directory; of an inode nothing. */
   public static OptionalLong firstBeside(long subject) {
     return subject < 0 ? OptionalLong.of(subject & ~OF_NAME) : OptionalLong.empty();

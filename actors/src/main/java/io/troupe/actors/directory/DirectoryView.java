@@ -61,7 +61,12 @@ public record DirectoryView(
   }
 
   public Optional<ServiceStatus> service(NodeId node) {
-    return services.stream().filter(s -> s.record().node().equals(node)).findFirst();
+    for (ServiceStatus s : services) {
+      if (s.record().node().equals(node)) {
+        return Optional.of(s);
+      }
+    }
+    return Optional.empty();
   }
 
   /** False, too, of one that is not registered. */

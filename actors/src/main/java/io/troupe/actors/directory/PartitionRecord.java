@@ -2,7 +2,6 @@ package io.troupe.actors.directory;
 
 import io.troupe.actors.id.NodeId;
 import java.util.List;
-import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -37,7 +36,7 @@ public record PartitionRecord(int view, List<NodeId> members, List<NodeId> wante
 
   /** Whether those keep it who are wanted. */
   public boolean isSettled() {
-    return Set.copyOf(members).equals(Set.copyOf(wanted));
+    return members.containsAll(wanted) && wanted.containsAll(members);
   }
 
   /** Everybody who may keep it now or soon: whoever asks for its master has to ask all of them. */

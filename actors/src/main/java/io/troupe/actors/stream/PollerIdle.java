@@ -81,7 +81,10 @@ final class PollerIdle {
       return NOTHING_PARK;
     }
     if (outlook == Outlook.WOKEN) {
-      return since < WHILE_AGO_NANOS ? LONG_PARK : NOTHING_PARK;
+      if (since < RECENT_NANOS) {
+        return LONG_PARK;
+      }
+      return since < WHILE_AGO_NANOS ? LONGEST_PARK : NOTHING_PARK; // pings come every second
     }
     if (since < BUSY_NANOS) {
       return SHORT_PARK;

@@ -20,6 +20,7 @@ final class Program {
           "--enable-native-access=ALL-UNNAMED",
           "-XX:+UseSerialGC",
           "-XX:FreqInlineSize=50",
+          "-XX:MaxTenuringThreshold=1",
           "-XX:+PerfDisableSharedMem",
           "-XX:MetaspaceSize=128m",
           "-Xmx512m");

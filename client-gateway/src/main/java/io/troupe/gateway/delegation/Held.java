@@ -6,6 +6,7 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
@@ -76,7 +77,13 @@ final class Held {
   record Entry(long directory, Name name, long inode) {}
 
   private final Map<Long, Inode> inodes = new HashMap<>();
-  private final NavigableMap<Long, Entry> entries = new TreeMap<>();
+
+  /** By {@link Subjects#firstIn} of their directory, and then by subject. No inner map is empty. */
+  private final Map<Long, NavigableMap<Long, Entry>> entries = new HashMap<>();
+
+  private NavigableMap<Long, Entry> namesIn(long directory) {
+    return entries.getOrDefault(Subjects.firstIn(directory), Collections.emptyNavigableMap());
+  }
 
   Optional<Inode> inode(long inode) {
     return Optional.ofNullable(inodes.get(inode));
@@ -93,14 +100,17 @@ final class Held {
   }
 
   void enter(long directory, Name name, long inode) {
-    Entry other = entries.put(Subjects.ofName(directory, name), new Entry(directory, name, inode));
+    Entry other =
+        entries
+            .computeIfAbsent(Subjects.firstIn(directory), first -> new TreeMap<>())
+            .put(Subjects.ofName(directory, name), new Entry(directory, name, inode));
     if (other != null && !isOf(other, directory, name)) {
       incomplete(other.directory());
     }
   }
 
   Optional<Entry> entry(long directory, Name name) {
-    return Optional.ofNullable(entries.get(Subjects.ofName(directory, name)))
+    return Optional.ofNullable(namesIn(directory).get(Subjects.ofName(directory, name)))
         .filter(e -> isOf(e, directory, name));
   }
 
@@ -113,9 +123,7 @@ final class Held {
     long subject = Subjects.ofName(directory, name);
     List<Long> found = new ArrayList<>();
     for (Map<Long, Entry> part :
-        List.of(
-            entries.subMap(subject, true, Subjects.lastIn(directory), true),
-            entries.subMap(Subjects.firstIn(directory), subject))) {
+        List.of(namesIn(directory).tailMap(subject), namesIn(directory).headMap(subject))) {
       for (Iterator<Entry> i = part.values().iterator(); i.hasNext() && found.size() < most; ) {
         found.add(i.next().inode());
       }
@@ -125,10 +133,7 @@ final class Held {
 
   /** Whether any known name of a directory leads somewhere. */
   boolean hasNames(long directory) {
-    return entries
-        .subMap(Subjects.firstIn(directory), true, Subjects.lastIn(directory), true)
-        .values()
-        .stream()
+    return namesIn(directory).values().stream()
         .anyMatch(e -> e.directory() == directory && e.inode() != 0);
   }
 
@@ -152,14 +157,25 @@ final class Held {
 
   void forget(long subject) {
     inodes.remove(subject);
-    Entry gone = entries.remove(subject);
-    if (gone != null) {
-      incomplete(gone.directory());
-    }
+    Subjects.firstBeside(subject)
+        .ifPresent(
+            first ->
+                entries.computeIfPresent(
+                    first,
+                    (same, names) -> {
+                      Entry gone = names.remove(subject);
+                      if (gone != null) {
+                        incomplete(gone.directory());
+                      }
+                      return names.isEmpty() ? null : names;
+                    }));
   }
 
   void forgetPartition(int partition) {
     inodes.keySet().removeIf(inode -> PartitionId.numberOf(inode) == partition);
-    entries.values().removeIf(e -> PartitionId.numberOf(e.directory()) == partition);
+    for (Map<Long, Entry> names : entries.values()) {
+      names.values().removeIf(e -> PartitionId.numberOf(e.directory()) == partition);
+    }
+    entries.values().removeIf(Map::isEmpty);
   }
 }
