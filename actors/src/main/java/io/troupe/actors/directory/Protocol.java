@@ -59,7 +59,10 @@ public final class Protocol {
   /** In which content and name changes travel in batches, and a write can carry its sync. */
   public static final int BULK_TRANSFERS = 16;
 
-  public static final int NEWEST = BULK_TRANSFERS;
+  /** In which an fsync can leave the file's size to the OSD, and MRCs recover it from there. */
+  public static final int SIZE_MARKS = 17;
+
+  public static final int NEWEST = SIZE_MARKS;
 
   private Protocol() {}
 }

@@ -15,6 +15,16 @@ public record FileTime(long seconds, int nanos) implements Comparable<FileTime> 
     return new FileTime(instant.getEpochSecond(), instant.getNano());
   }
 
+  /** The inverse of {@link #toNanos}. */
+  public static FileTime ofNanos(long nanos) {
+    return of(Instant.EPOCH.plusNanos(nanos));
+  }
+
+  /** Nanoseconds since the epoch; meaningful for the years 1678 to 2261. */
+  public long toNanos() {
+    return seconds * 1_000_000_000 + nanos;
+  }
+
   public Instant toInstant() {
     return Instant.ofEpochSecond(seconds, nanos);
   }

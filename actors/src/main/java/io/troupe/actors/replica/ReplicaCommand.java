@@ -173,6 +173,9 @@ public sealed interface ReplicaCommand {
    */
   record SyncOf(OsdId former, ActorRef<Result<Synced>> replyTo) implements ReplicaCommand {}
 
+  /** Asks for the size and modification time that synced writes have left with this OSD. */
+  record GetSyncedEnd(ActorRef<Result<SyncedEnd>> replyTo) implements ReplicaCommand {}
+
   /** Messages that never leave the OSD's node: object requests with their buffers, completions. */
   non-sealed interface Local extends ReplicaCommand {}
 }

@@ -80,6 +80,7 @@ import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaDescription;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.replica.Synced;
+import io.troupe.actors.replica.SyncedEnd;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.stream.Tail;
 import io.troupe.actors.volume.Attempt;
@@ -393,6 +394,8 @@ public final class ActorsRegistrations implements KryoRegistrations {
         VolumeCommand.ReturnAllowances.class,
         Deferred.Vouch.class,
         Deferred.ReturnVoucher.class,
-        Deferred.RemoveDirectory.class);
+        Deferred.RemoveDirectory.class,
+        ReplicaCommand.GetSyncedEnd.class,
+        SyncedEnd.class);
   }
 }

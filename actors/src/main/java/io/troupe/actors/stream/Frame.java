@@ -1,6 +1,7 @@
 package io.troupe.actors.stream;
 
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
 import java.lang.foreign.MemorySegment;
@@ -49,7 +50,8 @@ import org.agrona.MutableDirectBuffer;
  * say so.
  *
  * <p>A WRITE that asks for a sync has 2 in the place of the writer, and its REPLY has 1 there if
- * the data is on stable storage. An OSD of release 0.2 ignores the request and replies with 0.
+ * the data is on stable storage. An OSD of release 0.2 ignores the request and replies with 0. Such
+ * a WRITE may have the modification time of the file at 96, in nanoseconds.
  *
  * <p>A SHOW is a WRITE whose bytes are a capability. Guests alone send one, of which no cluster
  * with an OSD of an earlier version has any.
@@ -274,6 +276,7 @@ record Frame(
                         : r.syncs() ? SYNCS : r.referral().map(Referral::about).orElse(0L)),
         r.rewrite()
             .map(ObjectRequest.Rewrite::applied)
+            .or(() -> r.mtime().map(FileTime::toNanos))
             .orElseGet(() -> r.referral().map(Referral::code).orElse(0L)));
   }
 
@@ -336,7 +339,12 @@ record Frame(
             ? Optional.of(new ObjectRequest.Rewrite(rank, end < 0 ? ~end : end, end < 0))
             : Optional.empty(),
         kind == Kind.READ ? Referral.of(rank, end) : Optional.empty(),
-        kind == Kind.WRITE && end == SYNCS);
+        syncs(),
+        syncs() && rank != 0 ? Optional.of(FileTime.ofNanos(rank)) : Optional.empty());
+  }
+
+  private boolean syncs() {
+    return kind == Kind.WRITE && end == SYNCS;
   }
 
   private ObjectRequest.Kind requestKind() {

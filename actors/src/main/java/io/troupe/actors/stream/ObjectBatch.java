@@ -71,6 +71,7 @@ public final class ObjectBatch {
         && r.viewVersion() >= 0
         && r.viewVersion() < ObjectRequest.COPIES
         && r.append().isEmpty()
+        && r.mtime().isEmpty()
         && r.rewrite().isEmpty();
   }
 

@@ -1,5 +1,6 @@
 package io.troupe.actors.stream;
 
+import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.FileId;
 import java.util.Optional;
 
@@ -16,6 +17,8 @@ import java.util.Optional;
  * @param rewrite present for a write that was acknowledged before, and may be lost since
  * @param referral present for a read of a set's content by who can fetch it from any member
  * @param syncs asks the OSD to sync a plain write before it replies; see {@link Transfer#isSynced}
+ * @param mtime of the file; the OSD commits it with the end of a write that syncs, see {@link
+ *     io.troupe.actors.replica.SyncedEnd}
  */
 public record ObjectRequest(
     Kind kind,
@@ -29,7 +32,8 @@ public record ObjectRequest(
     int set,
     Optional<Rewrite> rewrite,
     Optional<Referral> referral,
-    boolean syncs) {
+    boolean syncs,
+    Optional<FileTime> mtime) {
   /** From this view on a write is a copy that another OSD sends. */
   public static final int COPIES = 1 << 30;
 
@@ -96,11 +100,12 @@ public record ObjectRequest(
         set,
         rewrite,
         referral,
-        false);
+        false,
+        Optional.empty());
   }
 
-  /** The same request, with or without a sync. */
-  public ObjectRequest withSync(boolean sync) {
+  /** The same write with a sync, and perhaps with the file's modification time. */
+  public ObjectRequest withSync(Optional<FileTime> time) {
     return new ObjectRequest(
         kind,
         file,
@@ -113,7 +118,8 @@ public record ObjectRequest(
         set,
         rewrite,
         referral,
-        sync);
+        true,
+        time);
   }
 
   /** Without a referral. */
@@ -208,7 +214,8 @@ public record ObjectRequest(
         ofSet,
         rewrite,
         referral,
-        syncs);
+        syncs,
+        mtime);
   }
 
   /** The same by who can be referred to another OSD, or cannot. */
@@ -225,7 +232,8 @@ public record ObjectRequest(
         set,
         rewrite,
         by,
-        syncs);
+        syncs,
+        mtime);
   }
 
   /** An ordinary read or write. */

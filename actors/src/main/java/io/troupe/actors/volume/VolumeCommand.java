@@ -614,6 +614,10 @@ public sealed interface VolumeCommand {
    *
    * @param clearPrivileges the write took set-user-id and set-group-id away
    * @param handsBack it is made for a {@link Recall}, and waits neither for others nor for a cut
+   * @param setsMark identifies a size mark to set. While the file has it, its OSDs may have a newer
+   *     size than the MRC, which asks them if the writer loses its delegation. EAGAIN while the
+   *     file has the mark of another client
+   * @param removesMark identifies the client's size mark, which this report makes obsolete
    */
   record ReportSize(
       long inode,
@@ -622,8 +626,30 @@ public sealed interface VolumeCommand {
       FileTime mtime,
       boolean clearPrivileges,
       ActorRef<Result<Attributes>> replyTo,
-      @Added boolean handsBack)
+      @Added boolean handsBack,
+      @Added Optional<FileTime> setsMark,
+      @Added Optional<FileTime> removesMark)
       implements Change {
+    public ReportSize(
+        long inode,
+        int truncateEpoch,
+        long sizeBytes,
+        FileTime mtime,
+        boolean clearPrivileges,
+        ActorRef<Result<Attributes>> replyTo,
+        boolean handsBack) {
+      this(
+          inode,
+          truncateEpoch,
+          sizeBytes,
+          mtime,
+          clearPrivileges,
+          replyTo,
+          handsBack,
+          Optional.empty(),
+          Optional.empty());
+    }
+
     public ReportSize(
         long inode,
         int truncateEpoch,

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
 import java.lang.foreign.MemorySegment;
@@ -141,11 +142,15 @@ final class FrameTest {
   @Test
   void aWriteThatAsksForASyncIsAnOrdinaryWriteFrame() {
     ObjectRequest write =
-        new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 3, 100, 50, 4, 5).withSync(true).of(2);
+        new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 3, 100, 50, 4, 5)
+            .withSync(Optional.of(new FileTime(7, 8)))
+            .of(2);
     Frame f = Frame.request(1, 2, write, 3, MemorySegment.ofArray(new byte[50]));
 
     assertThat(f.kind()).isEqualTo(Frame.Kind.WRITE);
     assertThat(Frame.decode(encoded(f, 0), 0, Frame.BYTES).toRequest().syncs()).isTrue();
+    assertThat(Frame.decode(encoded(f, 0), 0, Frame.BYTES).toRequest().mtime())
+        .contains(new FileTime(7, 8));
   }
 
   private static UnsafeBuffer encoded(Frame f, int at) {

@@ -22,7 +22,7 @@ import java.util.function.LongConsumer;
  */
 final class Backlog {
   /** So many are sent though nobody waits for them. */
-  static final int FULL_BATCH = 128;
+  static final int FULL_BATCH = VolumeCommand.MAX_HANDED_OVER;
 
   private static final int MAX_CHANGES = 1_024;
 

@@ -100,7 +100,7 @@ public final class Backlogs {
   /**
    * From now on changes are deferred.
    *
-   * @param inARow when so many have come without an fsync between them
+   * @param inARow when so many have come, each within a second of the one before
    */
   public void begin(BacklogShelf shelf, int inARow) {
     deferring = Optional.of(new Deferring(shelf, new ChangePace(inARow)));
@@ -302,7 +302,6 @@ public final class Backlogs {
 
   /** What a sync comes to: once it tells that something was not carried out as it was answered. */
   public Result<Done> synced(Result<Done> result) {
-    deferring.ifPresent(d -> d.pace().synced());
     return result instanceof Result.Ok<Done> && hasConflict.getAndSet(false)
         ? Result.failed(
             Errno.EIO, "others have changed the same while this mount was cut off; see its log")

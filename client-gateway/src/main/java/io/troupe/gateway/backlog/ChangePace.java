@@ -3,8 +3,8 @@ package io.troupe.gateway.backlog;
 import java.time.Duration;
 
 /**
- * Whether it pays to defer: a change that comes alone, or is synced at once, would cost more, and
- * make others wait for this mount. Thread-safe.
+ * Whether it pays to defer: a change that comes alone would cost more, and make others wait for
+ * this mount. Thread-safe.
  */
 final class ChangePace {
   private static final long GAP_NANOS = Duration.ofSeconds(1).toNanos();
@@ -33,9 +33,5 @@ final class ChangePace {
       count = Math.min(inARow, count + 1);
     }
     return isBrisk;
-  }
-
-  synchronized void synced() {
-    count = 0;
   }
 }

@@ -29,8 +29,11 @@ import org.slf4j.LoggerFactory;
 final class Courier {
   private static final Logger LOG = LoggerFactory.getLogger(Courier.class);
 
-  /** A timer may take a tenth of a second more. */
-  private static final Duration DELAY = Duration.ofMillis(10);
+  /**
+   * A batch of small files costs each replica set a commit, however few it has. A timer may take
+   * 150 ms more.
+   */
+  private static final Duration DELAY = Duration.ofMillis(150);
 
   private record Waiter(long number, CompletableFuture<Result<Done>> over) {}
 

@@ -27,6 +27,9 @@ public interface FileLeases {
   /** Whether changes of the file's metadata are buffered in the backlog. */
   boolean isClaimed(long inode);
 
+  /** Whether the backlog has a change of the file. */
+  boolean hasBufferedChanges(long inode);
+
   /** Whether the create of the file is in the backlog and not on its way to the MRC yet. */
   boolean isUnpublished(long inode);
 

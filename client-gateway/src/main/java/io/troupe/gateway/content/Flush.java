@@ -98,8 +98,24 @@ public final class Flush {
 
   /** A regular file that this client did not have open. */
   public OpenInode opened(FileId file, FileDescription d) {
-    return new OpenInode(
-        file, d, leftovers, mrc::syncsLater, () -> mrc.aloneSince(file.inode()), rules);
+    return new OpenInode(file, d, leftovers, new OfFile(mrc, file.inode()), rules);
+  }
+
+  private record OfFile(Mrc mrc, long inode) implements FlushCore.Environment {
+    @Override
+    public boolean syncsLater() {
+      return mrc.syncsLater();
+    }
+
+    @Override
+    public long aloneSince() {
+      return mrc.aloneSince(inode);
+    }
+
+    @Override
+    public Optional<Attributes> heldForSizeMark() {
+      return mrc.heldForSizeMark(inode);
+    }
   }
 
   public CompletionStage<Result<Done>> of(OpenInode open, Flushing how) {
@@ -124,9 +140,8 @@ public final class Flush {
   private CompletionStage<Result<Done>> handBackSize(OpenInode open) {
     long writes = open.content().writesDone();
     Optional<KnownContent.Report> report = open.content().toHandBack();
-    long reportedBytes = report.map(KnownContent.Report::sizeBytes).orElse(0L);
     return told(open, report, true)
-        .thenApply(r -> r.map(done -> open.content().handedBack(writes, reportedBytes)));
+        .thenApply(r -> r.map(done -> open.content().handedBack(writes, report)));
   }
 
   /**
@@ -282,7 +297,7 @@ public final class Flush {
 
   private CompletionStage<Result<Attributes>> report(
       FileId file, KnownContent.Report known, boolean durable, boolean handsBack) {
-    if (!durable && !handsBack) {
+    if (!durable && !handsBack && known.removesMark().isEmpty()) {
       return new ChangeCalls(file.volume(), mrc, backlogs)
           .reportSize(
               file.inode(),
@@ -303,7 +318,9 @@ public final class Flush {
                       known.mtime(),
                       known.clearPrivileges(),
                       r,
-                      handsBack);
+                      handsBack,
+                      known.setsMark(),
+                      known.removesMark());
               return durable ? new VolumeCommand.Durable(report) : report;
             });
   }

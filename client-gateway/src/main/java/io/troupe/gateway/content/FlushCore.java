@@ -15,9 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +37,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class FlushCore {
   private static final Result<Done> OK = Result.ok(Done.DONE);
+
+  /** What the rest of the client knows about the file and its volume at this moment. */
+  interface Environment {
+    /** Whether closes do not wait for disks. */
+    boolean syncsLater();
+
+    /** See {@link io.troupe.gateway.delegation.Holder#aloneSince}. */
+    long aloneSince();
+
+    /** See {@link io.troupe.gateway.ports.Mrc#heldForSizeMark}. */
+    Optional<Attributes> heldForSizeMark();
+  }
 
   private sealed interface Turn {
     record Flush(Flushing how, List<Consumer<Result<Done>>> waiting) implements Turn {
@@ -79,8 +89,7 @@ final class FlushCore {
   private final FileId file;
   private final KnownContent content;
   private final Leftovers leftovers;
-  private final BooleanSupplier syncsLater;
-  private final LongSupplier aloneSince;
+  private final Environment state;
   private final Rules rules;
 
   /** Of the last durable flush that succeeded. */
@@ -92,6 +101,7 @@ final class FlushCore {
   // Of the flush under way:
   private final Map<OsdId, Question> asked = new HashMap<>(0);
   private KnownContent.@Nullable Report report;
+  private long reportAloneSince;
   private SyncPoint thisSync = SyncPoint.NONE;
 
   /** The MRC is asked what it has on its disk, and may have to be told again then. */
@@ -109,24 +119,16 @@ final class FlushCore {
    * Makes one.
    *
    * @param leftovers of closes of this client
-   * @param syncsLater whether closes do not wait for disks now
-   * @param aloneSince see {@link io.troupe.gateway.delegation.Holder#aloneSince}
    */
   FlushCore(
-      FileId file,
-      KnownContent content,
-      Leftovers leftovers,
-      BooleanSupplier syncsLater,
-      LongSupplier aloneSince,
-      Rules rules) {
+      FileId file, KnownContent content, Leftovers leftovers, Environment state, Rules rules) {
     this.file = file;
     this.content = content;
     this.leftovers = leftovers;
-    this.syncsLater = syncsLater;
-    this.aloneSince = aloneSince;
+    this.state = state;
     this.rules = rules;
     if (content.sizeBytes() == 0) { // no other client has left data to sync, but no size is durable
-      lastSync = new SyncPoint(aloneSince.getAsLong(), content.truncateEpoch(), -1);
+      lastSync = new SyncPoint(state.aloneSince(), content.truncateEpoch(), -1);
     }
   }
 
@@ -199,7 +201,9 @@ final class FlushCore {
   /** The MRC need not wait for buffered writes that do not hold its report back. */
   private void start(Flushing how, List<FlushStep> steps) {
     isDraining = how.syncsBytes() && content.hasBufferedWrites();
-    reportsAfterDrain = isDraining && !(how.isDurable() && content.isSizeReportable());
+    reportsAfterDrain =
+        isDraining
+            && !(how.isDurable() && content.isSizeReportable() && !content.hasValidMark(lease()));
     if (!reportsAfterDrain) {
       markSyncPoint(how);
     }
@@ -213,16 +217,20 @@ final class FlushCore {
     }
   }
 
+  private Optional<SizeMark.Lease> lease() {
+    return state.heldForSizeMark().map(held -> new SizeMark.Lease(state.aloneSince(), held));
+  }
+
   private void markSyncPoint(Flushing how) {
     if (how.isDurable()) {
       thisSync =
-          new SyncPoint(aloneSince.getAsLong(), content.truncateEpoch(), content.reportableBytes());
+          new SyncPoint(state.aloneSince(), content.truncateEpoch(), content.reportableBytes());
     }
   }
 
   private void askOsds(Flushing how, List<FlushStep> steps) {
     if (how.syncsBytes()) {
-      boolean soon = !how.isDurable() && syncsLater.getAsBoolean();
+      boolean soon = !how.isDurable() && state.syncsLater();
       content.takeUnsynced().forEach((osd, mine) -> ask(osd, Optional.of(mine), soon, steps));
     }
     if (how.isDurable()) {
@@ -231,8 +239,9 @@ final class FlushCore {
   }
 
   private void askMrc(Flushing how, List<FlushStep> steps) {
-    if (how == Flushing.DATASYNC && isSizeDurable()) {
-      return; // the next periodic report carries the modification time
+    if ((how == Flushing.DATASYNC && isSizeDurable())
+        || (how.isDurable() && content.isCoveredByMark(lease()))) {
+      return; // the next periodic report tells the MRC
     }
     if (content.hasReport()) {
       report(how, steps);
@@ -270,8 +279,27 @@ final class FlushCore {
   }
 
   private void report(Flushing how, List<FlushStep> steps) {
-    report = content.takeReport();
-    ask(new FlushStep.Report(report, how.isDurable()), steps);
+    ask(takeReport(how), steps);
+  }
+
+  private FlushStep takeReport(Flushing how) {
+    reportAloneSince = state.aloneSince();
+    report = content.takeReport(marks(how));
+    return new FlushStep.Report(report, how.isDurable() || report.setsMark().isPresent());
+  }
+
+  /**
+   * A sole writer sets a size mark from its second fsync of a small write on, and periodic reports
+   * keep the mark for as long as fsyncs use it.
+   */
+  private boolean marks(Flushing how) {
+    return how == Flushing.REPORT
+        ? content.isMarkInUse(lease())
+        : how.isDurable()
+            && isDraining
+            && thisSync.continues(lastSync)
+            && lastSync.sizeBytes() >= 0
+            && lease().isPresent();
   }
 
   private void ask(FlushStep question, List<FlushStep> steps) {
@@ -367,7 +395,7 @@ final class FlushCore {
     report = null;
     if (answer instanceof Result.Ok<Attributes>(Attributes a)) {
       content.reaches(a);
-      content.reported();
+      content.reported(made, new SizeMark.Lease(reportAloneSince, a));
     } else {
       content.notReported(made);
     }
@@ -395,8 +423,7 @@ final class FlushCore {
       return List.of();
     }
     reportsBeside = true;
-    report = content.takeReport();
-    return List.of(new FlushStep.Report(report, false));
+    return List.of(takeReport(Flushing.REPORT));
   }
 
   /** Of the MRC, which has all on its disk that it knew when it was asked. */

@@ -37,8 +37,14 @@ public final class KnownContent {
    */
   public record Target(XLocSet xlocs, int epoch, boolean ready, int losses) {}
 
-  /** What the MRC is to be told. */
-  record Report(int truncateEpoch, long sizeBytes, FileTime mtime, boolean clearPrivileges) {}
+  /** What the MRC is to be told; see {@link io.troupe.actors.volume.VolumeCommand.ReportSize}. */
+  record Report(
+      int truncateEpoch,
+      long sizeBytes,
+      FileTime mtime,
+      boolean clearPrivileges,
+      Optional<FileTime> setsMark,
+      Optional<FileTime> removesMark) {}
 
   private final Rules rules;
   private XLocSet xlocs;
@@ -76,6 +82,7 @@ public final class KnownContent {
 
   private final Map<OsdId, Unsynced> unsynced = new HashMap<>();
   private final KeptWrites kept = new KeptWrites();
+  private final SizeMark mark = new SizeMark();
   private int writesUnderWay;
   private long writesDone;
 
@@ -444,11 +451,7 @@ public final class KnownContent {
 
   /** Nothing is left to be flushed or reported. */
   synchronized boolean isClean() {
-    return unsynced.isEmpty()
-        && !hasBufferedWrites
-        && !sizeUnreported
-        && !mtimeUnreported
-        && writesUnderWay == 0;
+    return unsynced.isEmpty() && !hasBufferedWrites && !hasReport() && writesUnderWay == 0;
   }
 
   /** The OSDs that have objects of the file, as far as it is known to reach. */
@@ -486,37 +489,38 @@ public final class KnownContent {
   }
 
   synchronized boolean hasReport() {
-    return sizeUnreported || mtimeUnreported;
+    return sizeUnreported || mtimeUnreported || mark.exists();
   }
 
   /**
-   * What the MRC may not have yet, though a report of it is under way; that is still to be made.
+   * What the MRC may not have yet, as far as the OSDs have the data. A flush still has to report
+   * it, and one may be doing so.
    */
-  private Optional<Report> unreported() {
-    return sizeUnreported || mtimeUnreported || reporting
-        ? Optional.of(new Report(truncateEpoch, sizeBytes, mtime, false))
-        : Optional.empty();
-  }
-
-  /** The same, as far as the OSDs have the data. */
   synchronized Optional<Report> toPublish() {
-    return unreported()
-        .map(r -> new Report(r.truncateEpoch(), reportableBytes(), r.mtime(), false));
+    return hasReport() || reporting ? Optional.of(report(false, false)) : Optional.empty();
   }
 
   /** The same with all that a report says. */
   synchronized Optional<Report> toHandBack() {
-    return unreported()
-        .map(r -> new Report(r.truncateEpoch(), reportableBytes(), r.mtime(), clearsPrivileges));
+    return hasReport() || reporting
+        ? Optional.of(report(clearsPrivileges, false))
+        : Optional.empty();
+  }
+
+  private Report report(boolean clearPrivileges, boolean marks) {
+    Optional<FileTime> sets = marks ? mark.set(mtime) : Optional.empty();
+    Optional<FileTime> removes = sets.isEmpty() ? mark.remove() : Optional.empty();
+    return new Report(truncateEpoch, reportableBytes(), mtime, clearPrivileges, sets, removes);
   }
 
   /**
    * The MRC has it.
    *
    * @param writes how many were done before it was asked for
-   * @param reportedBytes the size that it was told
    */
-  synchronized Done handedBack(long writes, long reportedBytes) {
+  synchronized Done handedBack(long writes, Optional<Report> report) {
+    report.flatMap(Report::removesMark).ifPresent(mark::wasRemoved);
+    long reportedBytes = report.map(Report::sizeBytes).orElse(0L);
     if (writes == writesDone && writesUnderWay == 0 && reportedBytes >= sizeBytes) {
       sizeUnreported = false;
       mtimeUnreported = false;
@@ -525,9 +529,13 @@ public final class KnownContent {
     return Done.DONE;
   }
 
-  /** Hands it over; {@link #reported} or {@link #notReported} follows. */
-  synchronized Report takeReport() {
-    Report report = new Report(truncateEpoch, reportableBytes(), mtime, clearsPrivileges);
+  /**
+   * Hands it over; {@link #reported} or {@link #notReported} follows.
+   *
+   * @param marks the report is to set a size mark
+   */
+  synchronized Report takeReport(boolean marks) {
+    Report report = report(clearsPrivileges, marks);
     clearsPrivileges = false;
     sizeUnreported = report.sizeBytes() < sizeBytes;
     mtimeUnreported = false;
@@ -535,13 +543,21 @@ public final class KnownContent {
     return report;
   }
 
-  synchronized void reported() {
+  /**
+   * @param lease the file's delegation, with the attributes in the MRC's answer
+   */
+  synchronized void reported(Report report, SizeMark.Lease lease) {
     reporting = false;
+    report.removesMark().ifPresent(mark::wasRemoved);
+    if (report.setsMark().isPresent() && report.truncateEpoch() == truncateEpoch) {
+      mark.wasSet(report, lease);
+    }
   }
 
   /** It is still to be made. */
   synchronized void notReported(Report report) {
     reporting = false;
+    var unused = mark.remove();
     clearsPrivileges |= report.clearPrivileges();
     if (report.truncateEpoch() == truncateEpoch && rules.keep(Rules.Rule.REPORT_AGAIN)) {
       sizeUnreported = true;
@@ -557,5 +573,32 @@ public final class KnownContent {
     boolean forgotten = a.truncateEpoch() == truncateEpoch && a.sizeBytes() < reportableBytes();
     sizeUnreported |= forgotten;
     return forgotten;
+  }
+
+  // ---- fsyncs that bypass the MRC
+
+  synchronized boolean hasValidMark(Optional<SizeMark.Lease> lease) {
+    return mark.isValid(lease);
+  }
+
+  synchronized boolean isMarkInUse(Optional<SizeMark.Lease> lease) {
+    return mark.isInUse(lease);
+  }
+
+  /** The modification time for a write that carries its sync, if the file has a size mark. */
+  synchronized Optional<FileTime> mtimeForOsd() {
+    return mark.isConfirmed() ? Optional.of(mtime) : Optional.empty();
+  }
+
+  /** An OSD has synced such a write. */
+  synchronized void syncedAtOsd(int epoch, long endOffset, FileTime time) {
+    if (epoch == truncateEpoch) {
+      mark.synced(endOffset, time);
+    }
+  }
+
+  /** Whether the MRC would recover the current size and modification time from the OSDs. */
+  synchronized boolean isCoveredByMark(Optional<SizeMark.Lease> lease) {
+    return mark.covers(sizeBytes, mtime, lease);
   }
 }

@@ -9,8 +9,6 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -44,14 +42,13 @@ public final class OpenInode {
       FileId file,
       FileDescription d,
       Leftovers leftovers,
-      BooleanSupplier syncsLater,
-      LongSupplier aloneSince,
+      FlushCore.Environment environment,
       Rules rules) {
     this.file = file;
     this.leftovers = leftovers;
     this.voucher = new HeldVoucher(file.inode());
     this.content = new KnownContent(d, rules);
-    this.flushes = new FlushCore(file, content, leftovers, syncsLater, aloneSince, rules);
+    this.flushes = new FlushCore(file, content, leftovers, environment, rules);
   }
 
   public FileId file() {

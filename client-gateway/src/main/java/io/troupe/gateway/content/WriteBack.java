@@ -26,6 +26,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 
 /**
  * Write-back for the files of one volume. A write to a file that this mount holds exclusively
@@ -48,6 +49,7 @@ public final class WriteBack {
   // Each under its own monitor; insertion order keeps simulations repeatable.
   private final Map<OsdId, WriteWindow> windows = new LinkedHashMap<>();
   private final Set<WriteSender> lingering = new LinkedHashSet<>();
+  private boolean isLingerTimerSet;
 
   private volatile Optional<WriteJournal> journal = Optional.empty();
   private volatile boolean isEnabled;
@@ -214,21 +216,33 @@ public final class WriteBack {
   private void linger(WriteSender sender) {
     boolean isFirst;
     synchronized (lingering) {
-      isFirst = lingering.isEmpty();
+      isFirst = !isLingerTimerSet;
+      isLingerTimerSet = true;
       lingering.add(sender);
     }
     if (isFirst) {
-      after(LINGER, this::sendLingering);
+      after(LINGER, () -> sendLingering(WriteSender::isSentWithBacklog));
     }
   }
 
   private void sendLingering() {
+    sendLingering(sender -> false);
+  }
+
+  private void sendLingering(Predicate<WriteSender> waits) {
     List<WriteSender> due;
     synchronized (lingering) {
       due = List.copyOf(lingering);
       lingering.clear();
+      isLingerTimerSet = false;
     }
-    BatchingIo.together(() -> due.forEach(WriteSender::sendTail));
+    Map<Boolean, List<WriteSender>> waiting =
+        due.stream().collect(Collectors.partitioningBy(waits));
+    synchronized (lingering) {
+      lingering.addAll(waiting.getOrDefault(true, List.of()));
+    }
+    BatchingIo.together(
+        () -> waiting.getOrDefault(false, List.of()).forEach(WriteSender::sendTail));
   }
 
   // ---- life cycle

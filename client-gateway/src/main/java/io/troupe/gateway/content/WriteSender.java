@@ -184,6 +184,11 @@ final class WriteSender {
     pump();
   }
 
+  /** Whether this is a closed small file, whose data the next batch of the backlog sends. */
+  synchronized boolean isSentWithBacklog() {
+    return earlySizeBytes > 0 && hasTail() && leases.hasBufferedChanges(inode);
+  }
+
   synchronized boolean hasTail() {
     return buffer.tail().isPresent();
   }
@@ -388,7 +393,8 @@ final class WriteSender {
   private Runnable attempt(Extent extent, Duration patience) {
     XLocSet xlocs = content.target().xlocs();
     OsdId osd = ExtentWriter.osdOf(xlocs, extent.offset);
-    ObjectRequest request = extents.request(extent, xlocs).withSync(extent.carriesSync);
+    ObjectRequest plain = extents.request(extent, xlocs);
+    ObjectRequest request = extent.carriesSync ? plain.withSync(content.mtimeForOsd()) : plain;
     extent.carriesSync = false; // a slow disk is waited for by a separate sync
     MemorySegment data = extent.copy.entry().data();
     long decidedNanos = shared.nanos();
@@ -431,6 +437,7 @@ final class WriteSender {
     extents.acknowledged(extent);
     backoff.succeeded();
     if (transfer.isSynced(request)) {
+      request.mtime().ifPresent(t -> content.syncedAtOsd(request.truncateEpoch(), extent.end(), t));
       extent.copy.close();
       settle();
       return false;

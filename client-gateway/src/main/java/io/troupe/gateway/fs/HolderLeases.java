@@ -44,6 +44,11 @@ record HolderLeases(Holder holder, Backlogs backlogs, BooleanSupplier takesDeleg
   }
 
   @Override
+  public boolean hasBufferedChanges(long inode) {
+    return holder.isDeferred(inode);
+  }
+
+  @Override
   public boolean isUnpublished(long inode) {
     return backlogs.isUnsent(inode);
   }

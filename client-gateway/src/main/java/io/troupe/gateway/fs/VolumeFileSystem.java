@@ -79,7 +79,7 @@ import org.slf4j.LoggerFactory;
 public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(VolumeFileSystem.class);
 
-  /** More changes than an editor makes to save a file, or a database for a transaction. */
+  /** More changes than an editor makes to save a file. */
   private static final int IN_A_ROW = 8;
 
   private final VolumeId volume;

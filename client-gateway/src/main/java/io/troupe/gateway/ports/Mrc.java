@@ -1,9 +1,11 @@
 package io.troupe.gateway.ports;
 
+import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
@@ -225,6 +227,13 @@ public final class Mrc {
   /** See {@link Holder#aloneSince}; 0 for a client without delegations. */
   public long aloneSince(long inode) {
     return holder.get().map(h -> h.aloneSince(inode)).orElse(0L);
+  }
+
+  /** The attributes of a file under a delegation; empty also if the file can have no size mark. */
+  public Optional<Attributes> heldForSizeMark(long inode) {
+    return syncsLater() && cluster.view().protocol() >= Protocol.SIZE_MARKS
+        ? holder.get().flatMap(h -> h.attributes(inode))
+        : Optional.empty();
   }
 
   /** Whether reads may show how it was a while ago. */

@@ -36,16 +36,14 @@ final class FlushCoreTest {
                       1, List.of(new ReplicaLocation(new StripingPolicy(4096, 1), List.of(OSD))))),
               Optional.empty()),
           Rules.ALL);
-  private boolean isInterval;
-  private long aloneSince;
+  private final TestEnvironment environment = new TestEnvironment();
   private FlushCore core = core(false);
   private final List<String> answers = new ArrayList<>();
 
   private FlushCore core(boolean syncsLater) {
     FileId file = new FileId(new VolumeId(new UUID(0, 1)), 9);
-    isInterval = syncsLater;
-    return new FlushCore(
-        file, content, new Leftovers(), () -> isInterval, () -> aloneSince, Rules.ALL);
+    environment.syncsLater = syncsLater;
+    return new FlushCore(file, content, new Leftovers(), environment, Rules.ALL);
   }
 
   private List<FlushStep> flush(String who, Flushing how) {
@@ -84,12 +82,12 @@ final class FlushCoreTest {
 
   @Test
   void aFileThatIsOpenGoesByAChangeOfTheDurability() {
-    isInterval = true;
+    environment.syncsLater = true;
     write();
     assertThat(flush("relaxed", Flushing.CLOSE)).containsExactly(new FlushStep.Sync(OSD, true));
     core.synced(OSD, Result.ok(new Synced(5, 1)));
 
-    isInterval = false;
+    environment.syncsLater = false;
     write();
     assertThat(flush("strict", Flushing.CLOSE)).containsExactly(new FlushStep.Sync(OSD, false));
   }
@@ -169,7 +167,7 @@ final class FlushCoreTest {
   }
 
   private void syncAsSoleWriter(int sizeBytes) {
-    aloneSince = 1;
+    environment.aloneSince = 1;
     grow(sizeBytes);
     flush("first", Flushing.DATASYNC);
     core.synced(OSD, Result.ok(new Synced(5, 1)));
@@ -211,7 +209,13 @@ final class FlushCoreTest {
         .containsExactly(
             new FlushStep.Sync(OSD, false),
             new FlushStep.Report(
-                new KnownContent.Report(0, 200, content.overlay(told(0).orThrow()).mtime(), false),
+                new KnownContent.Report(
+                    0,
+                    200,
+                    content.overlay(told(0).orThrow()).mtime(),
+                    false,
+                    Optional.empty(),
+                    Optional.empty()),
                 true));
   }
 
@@ -256,7 +260,7 @@ final class FlushCoreTest {
   @Test
   void anFdatasyncCoversOtherClientsAfterARecall() {
     syncAsSoleWriter(100);
-    aloneSince = 2;
+    environment.aloneSince = 2;
 
     assertThat(flush("second", Flushing.DATASYNC))
         .containsExactly(new FlushStep.Sync(OSD, false), new FlushStep.SyncMetadata());
@@ -264,7 +268,7 @@ final class FlushCoreTest {
 
   @Test
   void anFdatasyncOfASoleWriterCoversItsOwnClose() {
-    isInterval = true;
+    environment.syncsLater = true;
     syncAsSoleWriter(100);
     grow(50);
     flush("close", Flushing.CLOSE);

@@ -48,11 +48,11 @@ final class KnownContentTest {
     write(3, 500);
     assertThat(known.overlay(stored(100, 3)).sizeBytes()).isEqualTo(500);
 
-    known.takeReport();
+    KnownContent.Report report = known.takeReport(false);
     assertThat(known.overlay(stored(100, 3)).sizeBytes()).isEqualTo(500);
     assertThat(known.overlay(stored(100, 3)).mtime()).isEqualTo(LATER);
 
-    known.reported();
+    known.reported(report, new SizeMark.Lease(0, stored(500, 3)));
     assertThat(known.overlay(stored(100, 3)).sizeBytes()).isEqualTo(500);
   }
 
@@ -63,7 +63,7 @@ final class KnownContentTest {
 
     write(3, 100);
 
-    assertThat(known.takeReport().mtime()).isGreaterThan(SOON).isLessThan(new FileTime(52, 0));
+    assertThat(known.takeReport(false).mtime()).isGreaterThan(SOON).isLessThan(new FileTime(52, 0));
   }
 
   @Test
@@ -72,7 +72,7 @@ final class KnownContentTest {
 
     write(3, 100);
 
-    assertThat(known.takeReport().mtime()).isEqualTo(LATER);
+    assertThat(known.takeReport(false).mtime()).isEqualTo(LATER);
   }
 
   @Test
@@ -97,7 +97,7 @@ final class KnownContentTest {
   void whatIsGivenBackIsStillToBeDone() {
     write(3, 500);
     Map<OsdId, Unsynced> unsynced = known.takeUnsynced();
-    KnownContent.Report report = known.takeReport();
+    KnownContent.Report report = known.takeReport(false);
     assertThat(known.isClean()).isTrue();
 
     unsynced.forEach(known::unsynced);
@@ -105,7 +105,7 @@ final class KnownContentTest {
 
     assertThat(known.takeUnsynced()).containsOnlyKeys(OSD);
     assertThat(known.hasReport()).isTrue();
-    assertThat(known.takeReport().sizeBytes()).isEqualTo(500);
+    assertThat(known.takeReport(false).sizeBytes()).isEqualTo(500);
   }
 
   @Test

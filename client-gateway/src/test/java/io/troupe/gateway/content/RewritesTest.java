@@ -78,8 +78,7 @@ final class RewritesTest {
                     1, List.of(new ReplicaLocation(new StripingPolicy(LENGTH, 1), List.of(OSD))))),
             Optional.empty()),
         new Leftovers(),
-        () -> false,
-        () -> 0,
+        new TestEnvironment(),
         Rules.ALL);
   }
 

@@ -117,6 +117,11 @@ final class WriteBackTest {
     }
 
     @Override
+    public boolean hasBufferedChanges(long inode) {
+      return false;
+    }
+
+    @Override
     public boolean isClaimed(long inode) {
       return isClaimed;
     }

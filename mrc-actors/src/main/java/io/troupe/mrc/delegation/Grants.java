@@ -56,12 +56,18 @@ public final class Grants {
 
     /** The records need not name it any more. */
     void gone(long holder);
+
+    /** The holder has answered a recall or was evicted, and no request has gone on since. */
+    void released(long holder);
   }
 
   private final Port port;
   private final Set<Rule> rules;
   private final Map<Long, Holder> holders = new LinkedHashMap<>();
   private final Holdings holdings = new Holdings();
+
+  /** Owes the recalls that stand for {@linkplain #block blocked} files. No client has its id. */
+  private final Holder recovery = new Holder(Long.MIN_VALUE, 0, 0);
 
   /** By the batch under way: the records may show it before it is recalled. */
   private final Set<Long> changing = new HashSet<>();
@@ -81,9 +87,9 @@ public final class Grants {
     this.rules = rules;
   }
 
-  /** Whether nobody has a term. */
+  /** Whether nobody has a term, and no file is blocked. */
   public boolean isIdle() {
-    return holders.isEmpty();
+    return holders.isEmpty() && recovery.recalls.isEmpty();
   }
 
   // ---- terms
@@ -145,7 +151,7 @@ public final class Grants {
     if (c.handsOver()) {
       holder.handsOverUntil = tick + HANDING_TICKS;
     }
-    c.heard().forEach(n -> Optional.ofNullable(holder.recalls.get(n)).ifPresent(Grants::heard));
+    c.heard().forEach(n -> Optional.ofNullable(holder.recalls.get(n)).ifPresent(this::heard));
     c.done().forEach(n -> Optional.ofNullable(holder.recalls.get(n)).ifPresent(this::done));
     long since = rules.contains(Rule.SHORTEN_TERMS) ? holder.owesSince(tick) : tick;
     List<Recall> repeated =
@@ -179,14 +185,16 @@ public final class Grants {
     holdings.removeAll(holder);
     port.gone(holder.id);
     List.copyOf(holder.recalls.values()).forEach(this::done);
+    port.released(holder.id);
   }
 
   // ---- recalls
 
-  private void recall(Holder holder, Recall.Cause cause, List<Long> subjects, List<Long> alone) {
+  private long recall(Holder holder, Recall.Cause cause, List<Long> subjects, List<Long> alone) {
     Recall recall = new Recall(++numbers, cause, subjects, alone);
     holdings.begun(new OpenRecall(holder, recall, tick));
     holder.session.ifPresent(session -> port.recall(session, recall));
+    return recall.number();
   }
 
   private void takeBack(Holder holder, Recall.Cause cause, List<Long> subjects) {
@@ -199,9 +207,23 @@ public final class Grants {
     recall(holder, cause, subjects, alone);
   }
 
-  private static void heard(OpenRecall r) {
+  /**
+   * Makes requests about a file wait, as for a writer that has not answered a recall.
+   *
+   * @return ends that; may be run more than once
+   */
+  public Runnable block(long inode) {
+    if (!rules.contains(Rule.WAIT_FOR_SIZE_RECOVERY)) {
+      return () -> {};
+    }
+    long number = recall(recovery, Recall.Cause.WANTED, List.of(), List.of(inode));
+    return () -> Optional.ofNullable(recovery.recalls.get(number)).ifPresent(this::done);
+  }
+
+  private void heard(OpenRecall r) {
     if (!r.isHeard) {
       r.isHeard = true;
+      port.released(r.holder.id);
       r.whenHeard.forEach(Runnable::run);
     }
   }
@@ -209,6 +231,7 @@ public final class Grants {
   private void done(OpenRecall r) {
     holdings.ended(r);
     heard(r);
+    r.isDone = true;
     r.whenDone.forEach(Runnable::run);
   }
 
@@ -356,6 +379,10 @@ public final class Grants {
    * @param answer with the records as they are now
    */
   public void admitAgain(long reader, List<Long> subjects, Runnable again, Runnable answer) {
+    if (holdings.unheard(subjects).stream().anyMatch(r -> r.holder == recovery)) {
+      untilHeard(subjects, again).go(); // the records of a blocked file were outdated before
+      return;
+    }
     if (parks(subjects, again)) {
       return;
     }

@@ -18,6 +18,7 @@ final class OpenRecall {
   final Set<Long> telling = new HashSet<>(0);
 
   boolean isHeard;
+  boolean isDone;
 
   /** What its holder may still show is not so any more. */
   boolean isOutdated;

@@ -27,5 +27,7 @@ public enum Rule {
   /** A Volume that begins anew recalls all from those whom the records name. */
   RECALL_ALL_AT_BEGIN,
   /** Who does not answer a recall gets no more time than it has. */
-  SHORTEN_TERMS
+  SHORTEN_TERMS,
+  /** Requests about a file wait while its size is recovered from the OSDs. */
+  WAIT_FOR_SIZE_RECOVERY
 }

@@ -19,8 +19,10 @@ final class Wait {
   }
 
   void untilDone(OpenRecall r) {
-    open++;
-    r.whenDone.add(this::go);
+    if (!r.isDone) {
+      open++;
+      r.whenDone.add(this::go);
+    }
   }
 
   boolean isForNothing() {

@@ -64,6 +64,10 @@ final class Keys {
     return start(10).putShort((short) partition.number()).putLong(number).array();
   }
 
+  static boolean isNumbered(byte[] key) {
+    return key.length == VOLUME_BYTES + 10;
+  }
+
   static long numberIn(byte[] key) {
     return ByteBuffer.wrap(key).getLong(VOLUME_BYTES + 2);
   }

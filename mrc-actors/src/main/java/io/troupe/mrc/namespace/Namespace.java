@@ -332,6 +332,15 @@ public final class Namespace {
     return tree.holders();
   }
 
+  /** The files whose OSDs may have a newer size. */
+  public List<SizeMarks.Mark> sizeMarks() {
+    return SizeMarks.all(partition, records);
+  }
+
+  public Optional<SizeMarks.Mark> sizeMark(long inode) {
+    return SizeMarks.find(partition, records, inode);
+  }
+
   /** Whether there is a volume. */
   public boolean isInitialized() {
     return tree.head().isPresent();

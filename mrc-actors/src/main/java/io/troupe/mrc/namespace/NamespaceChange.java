@@ -446,6 +446,23 @@ public final class NamespaceChange {
     return sizes.reportSize(inode, epoch, sizeBytes, mtime, clearPrivileges);
   }
 
+  public Optional<SizeMarks.Mark> sizeMark(long inode) {
+    return SizeMarks.find(tree.partition, overlay, inode);
+  }
+
+  public void setSizeMark(SizeMarks.Mark mark) {
+    SizeMarks.put(tree.partition, overlay, mark);
+  }
+
+  /** Returns false, and changes nothing, unless the file has exactly this mark. */
+  public boolean removeSizeMark(SizeMarks.Mark mark) {
+    boolean isSet = sizeMark(mark.inode()).filter(mark::equals).isPresent();
+    if (isSet) {
+      SizeMarks.delete(tree.partition, overlay, mark.inode());
+    }
+    return isSet;
+  }
+
   /**
    * The first half of a truncate.
    *

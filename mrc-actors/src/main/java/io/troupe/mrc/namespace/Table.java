@@ -26,7 +26,7 @@ public enum Table {
   DECISION("mrc.decision"),
   /** volume, partition → policy and counters. */
   HEAD("mrc.head"),
-  /** volume, partition, holder → 1: it may have delegations. */
+  /** volume, partition, holder → 1: it may have delegations. Also has the {@link SizeMarks}. */
   HOLDER("mrc.holder"),
   /** volume, partition, number → see {@link Feed}. */
   FEED("mrc.feed"),

@@ -63,7 +63,7 @@ public class Tree {
         Table.HOLDER,
         keys.firstOf(partition),
         keys.endOf(partition),
-        (key, value) -> all.add(Keys.numberIn(key)));
+        (key, value) -> !Keys.isNumbered(key) || all.add(Keys.numberIn(key)));
     return all;
   }
 

@@ -10,6 +10,7 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.delegation.Author;
 import io.troupe.mrc.namespace.NamespaceChange;
 import io.troupe.mrc.namespace.Replay;
+import io.troupe.mrc.namespace.SizeMarks;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -20,8 +21,10 @@ final class ChangeRules {
   private final Opens opens;
   private final Neighbours neighbours;
   private final TouchedFiles touched;
+  private final SizeRecovery sizes;
 
-  ChangeRules(Opens opens, Neighbours neighbours, TouchedFiles touched) {
+  ChangeRules(Opens opens, Neighbours neighbours, TouchedFiles touched, SizeRecovery sizes) {
+    this.sizes = sizes;
     this.touched = touched;
     this.opens = opens;
     this.neighbours = neighbours;
@@ -113,12 +116,33 @@ final class ChangeRules {
   }
 
   private QueuedChange<Attributes> report(VolumeCommand.ReportSize c, Optional<Attempt> attempt) {
-    Function<NamespaceChange, Result<Attributes>> report = n -> reportSize(c, attempt, n);
-    return c.handsBack()
-        ? reclaiming(report, c, c.replyTo(), attempt, Replay.ATTRIBUTES)
-            .by(new Author(attempt.map(Attempt::holder).orElse(0L), Author.Waits.FOR_NONE))
-            .regardless()
-        : growing(report, c, c.replyTo(), attempt, Replay.ATTRIBUTES).writing(a -> c.inode());
+    long holder = attempt.map(Attempt::holder).orElse(0L);
+    Function<NamespaceChange, Result<Attributes>> report =
+        n -> reportAndMark(c, attempt, holder, n);
+    QueuedChange<Attributes> change =
+        c.handsBack()
+            ? reclaiming(report, c, c.replyTo(), attempt, Replay.ATTRIBUTES)
+                .by(new Author(holder, Author.Waits.FOR_NONE))
+                .regardless()
+            : growing(report, c, c.replyTo(), attempt, Replay.ATTRIBUTES).writing(a -> c.inode());
+    return c.setsMark().isEmpty() && c.removesMark().isEmpty()
+        ? change
+        : change.whenEnded(() -> sizes.changed(c.inode()));
+  }
+
+  private Result<Attributes> reportAndMark(
+      VolumeCommand.ReportSize c, Optional<Attempt> attempt, long holder, NamespaceChange n) {
+    long inode = c.inode();
+    if (c.setsMark().isPresent()
+        && n.sizeMark(inode).filter(m -> m.holder() != holder).isPresent()) {
+      return SizeRecovery.refusal(inode);
+    }
+    Result<Attributes> result = reportSize(c, attempt, n);
+    if (result instanceof Result.Ok<Attributes>) {
+      c.removesMark().ifPresent(id -> n.removeSizeMark(new SizeMarks.Mark(inode, holder, id)));
+      c.setsMark().ifPresent(id -> n.setSizeMark(new SizeMarks.Mark(inode, holder, id)));
+    }
+    return result;
   }
 
   private Result<Attributes> reportSize(

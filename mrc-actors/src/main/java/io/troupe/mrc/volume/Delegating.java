@@ -34,6 +34,7 @@ final class Delegating implements Grants.Port {
   private final Surroundings around;
   private final Consumer<QueuedChange<?>> changes;
   private final Grants grants;
+  private final SizeRecovery sizes;
   private final Supplier<OptionalLong> underWay;
   private OptionalLong atLastTick = OptionalLong.empty();
   private boolean ticks;
@@ -44,6 +45,8 @@ final class Delegating implements Grants.Port {
       Surroundings around,
       Consumer<QueuedChange<?>> changes,
       Supplier<OptionalLong> underWay,
+      TouchedFiles touched,
+      Consumer<Runnable> guarded,
       Incarnation incarnation,
       Set<Rule> rules) {
     this.partition = partition;
@@ -52,6 +55,11 @@ final class Delegating implements Grants.Port {
     this.changes = changes;
     this.underWay = underWay;
     this.grants = new Grants(this, incarnation.number(), rules);
+    this.sizes = new SizeRecovery(namespace, grants, around, touched, changes, guarded);
+  }
+
+  SizeRecovery sizes() {
+    return sizes;
   }
 
   Grants grants() {
@@ -61,6 +69,7 @@ final class Delegating implements Grants.Port {
   /** When the records count for the first time, before anything is answered. */
   void begin() {
     grants.begin(namespace.holders());
+    sizes.begin();
     tickLater();
   }
 
@@ -126,12 +135,24 @@ final class Delegating implements Grants.Port {
     changes.accept(QueuedChange.reclaiming(n -> n.removeHolder(holder), result -> {}));
   }
 
+  @Override
+  public void released(long holder) {
+    sizes.released(holder);
+  }
+
   /** See {@link Grants#admits}; a listing shows more, see {@link #lists}. */
   boolean admits(long reader, VolumeCommand.Read read, Runnable again) {
     if (read instanceof VolumeCommand.Lookup c && grants.holdsBack(reader, c.parent(), again)) {
       return false;
     }
-    return grants.isIdle() || grants.admits(reader, subjects(read), again);
+    if (!grants.isIdle() && !grants.admits(reader, subjects(read), again)) {
+      return false;
+    }
+    if (read instanceof VolumeCommand.Describe c && sizes.isRunning(c.inode())) {
+      c.replyTo().tell(SizeRecovery.refusal(c.inode()));
+      return false;
+    }
+    return true;
   }
 
   private List<Long> subjects(VolumeCommand.Read read) {

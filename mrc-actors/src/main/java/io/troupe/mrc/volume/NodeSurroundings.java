@@ -5,7 +5,10 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.SyncedEnd;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.sharding.Entities;
@@ -39,6 +42,21 @@ record NodeSurroundings(
         isMissing(number)
             ? CompletableFuture.completedFuture(Result.failed(Errno.ENOENT))
             : entities.ask(new PartitionId(partition.volume(), number), command::apply, timeout);
+    whenAnswered(asked, "partition " + number, answer);
+  }
+
+  @Override
+  public void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedEnd>> answer) {
+    boolean isLost = !osd.isSet() && Registry.get(context.getSystem()).isGivenUp(osd.node());
+    CompletionStage<Result<SyncedEnd>> asked =
+        isLost
+            ? CompletableFuture.completedFuture(Result.ok(SyncedEnd.NONE))
+            : entities.ask(osd, file(inode), ReplicaCommand.GetSyncedEnd::new, timeout);
+    whenAnswered(asked, "OSD " + osd, answer);
+  }
+
+  private <T> void whenAnswered(
+      CompletionStage<Result<T>> asked, String peer, Consumer<Result<T>> answer) {
     context.pipeToSelf(
         asked,
         (result, failure) ->
@@ -47,8 +65,7 @@ record NodeSurroundings(
                     answer.accept(
                         failure == null
                             ? result
-                            : Result.failed(
-                                Errno.EAGAIN, "partition " + number + ": " + failure))));
+                            : Result.failed(Errno.EAGAIN, peer + ": " + failure))));
   }
 
   /** Clients may name any inode. */

@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.LongPredicate;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -138,15 +139,21 @@ final class Opens implements Batches.Openers {
     c.replyTo().tell(described);
   }
 
-  /** Counts all files or none, so that a repeated request knows what the first one has counted. */
-  Result<List<FileDescription>> openAll(VolumeCommand.OpenFiles c, Optional<OperationId> id) {
+  /**
+   * Counts all files or none, so that a repeated request knows what the first one has counted.
+   *
+   * @param isBusy tells further files that cannot be opened now
+   */
+  Result<List<FileDescription>> openAll(
+      VolumeCommand.OpenFiles c, Optional<OperationId> id, LongPredicate isBusy) {
     if (c.inodes().size() > VolumeCommand.OpenFiles.MAX) {
       return Result.failed(Errno.EINVAL, "cannot open " + c.inodes().size() + " files at a time");
     }
     if (!attempts.wasCounted(id)
         && (openCounts.isFull()
             || c.inodes().stream()
-                .anyMatch(i -> releasing.contains(i) || truncating.contains(i)))) {
+                .anyMatch(
+                    i -> releasing.contains(i) || truncating.contains(i) || isBusy.test(i)))) {
       return Result.failed(Errno.EBUSY, "the files have to be opened one by one");
     }
     List<FileDescription> files =

@@ -148,6 +148,12 @@ final class QueuedChange<T> {
                 : List.of());
   }
 
+  /** The same, with an action for when its batch has ended, before the answer and any recall. */
+  QueuedChange<T> whenEnded(Runnable action) {
+    answers.addFirst((result, recalled) -> action.run());
+    return this;
+  }
+
   /** The same, answered when it is on the disk, with all that was acknowledged before it. */
   QueuedChange<T> synced() {
     syncs = true;

@@ -10,6 +10,7 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
@@ -24,6 +25,7 @@ import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FilePlacement;
 import java.time.Clock;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongPredicate;
@@ -46,6 +48,7 @@ final class ServedPartition {
   private final Batches batches;
   private final Neighbours neighbours;
   private final Delegating delegating;
+  private final SizeRecovery sizes;
   private final HandOvers handOvers;
   private final Watchers watchers;
   private final Damage damage;
@@ -128,7 +131,6 @@ final class ServedPartition {
             oversight,
             clock);
     TouchedFiles touched = new TouchedFiles();
-    this.changes = new ChangeRules(opens, neighbours, touched);
     this.delegating =
         new Delegating(
             partition,
@@ -136,8 +138,12 @@ final class ServedPartition {
             around,
             this::change,
             () -> batches().underWay(),
+            touched,
+            this::unasked,
             incarnation,
             rules);
+    this.sizes = delegating.sizes();
+    this.changes = new ChangeRules(opens, neighbours, touched, sizes);
     this.lending =
         new Lending(partition, directories.partitions(), namespace.quotas(), around, this::change);
     // The size of a closed file may still be in the backlog of the mount that holds it.
@@ -294,7 +300,7 @@ final class ServedPartition {
           c.refuse(Errno.EOPNOTSUPP, "no other node keeps " + partition);
 
       case VolumeCommand.OpenFile c -> open(c, Optional.empty(), command);
-      case VolumeCommand.OpenFiles c -> c.replyTo().tell(opens.openAll(c, Optional.empty()));
+      case VolumeCommand.OpenFiles c -> openAll(c, Optional.empty());
       case VolumeCommand.CloseFiles c -> c.replyTo().tell(opens.close(c));
       case VolumeCommand.EndSession c -> c.replyTo().tell(opens.end(c.session()));
       case VolumeCommand.ClaimLocks c -> opens.locks().claim(c, c.replyTo()::tell);
@@ -327,6 +333,7 @@ final class ServedPartition {
           change(
               QueuedChange.reclaiming(
                   n -> n.endTruncate(c.inode(), c.truncateEpoch()), c.replyTo()::tell));
+      case VolumeCommand.Relocate c when sizes.isMarked(c.inode()) -> settleSize(c);
       case VolumeCommand.Relocate c ->
           // For good: the OSD is about to forget that it ever had it.
           change(
@@ -393,6 +400,17 @@ final class ServedPartition {
     }
   }
 
+  private void openAll(VolumeCommand.OpenFiles c, Optional<OperationId> id) {
+    c.replyTo().tell(opens.openAll(c, id, sizes::isRunning));
+  }
+
+  /** The OSD that a file leaves is the only one that has its synced end. */
+  private void settleSize(VolumeCommand.Relocate c) {
+    if (!grants().holdsBack(Author.NOBODY, List.of(c.inode()), () -> ask(c))) {
+      c.replyTo().tell(SizeRecovery.refusal(c.inode()));
+    }
+  }
+
   private void once(Attempt attempt, VolumeCommand.Repeatable command) {
     switch (command) {
       case VolumeCommand.Change c -> {
@@ -403,8 +421,7 @@ final class ServedPartition {
       }
       case VolumeCommand.OpenFile c ->
           open(c, Optional.of(attempt), new VolumeCommand.Once(attempt, c));
-      case VolumeCommand.OpenFiles c ->
-          c.replyTo().tell(opens.openAll(c, Optional.of(attempt.operation())));
+      case VolumeCommand.OpenFiles c -> openAll(c, Optional.of(attempt.operation()));
       case VolumeCommand.Durable(VolumeCommand.Change c) ->
           change(operation(c, Optional.of(attempt)).synced());
       case VolumeCommand.BeginTruncate c ->
@@ -429,10 +446,14 @@ final class ServedPartition {
   private QueuedChange<FileDescription> truncate(VolumeCommand.BeginTruncate c) {
     opens.entityTakesOver(c.inode());
     return QueuedChange.reclaiming(
-            n ->
-                c.repeats()
-                    ? Result.failed(Errno.EAGAIN, "it was not begun before")
-                    : n.beginTruncate(c.inode(), c.sizeBytes(), opens.writtenBytes(c)),
+            n -> {
+              if (sizes.isRunning(c.inode())) {
+                return SizeRecovery.refusal(c.inode());
+              }
+              return c.repeats()
+                  ? Result.failed(Errno.EAGAIN, "it was not begun before")
+                  : n.beginTruncate(c.inode(), c.sizeBytes(), opens.writtenBytes(c));
+            },
             c.replyTo()::tell)
         .synced();
   }

@@ -2,6 +2,8 @@ package io.troupe.mrc.volume;
 
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.SyncedEnd;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
 import java.time.Duration;
@@ -38,6 +40,9 @@ interface Surroundings extends Names.Others {
   /** Asks the entity of one of the partition's files; fails where it does not answer. */
   <T> CompletionStage<Result<T>> askFile(
       long inode, Function<ActorRef<Result<T>>, FileCommand> command);
+
+  /** Asks an OSD about one of the partition's files. Answers once, on this partition's thread. */
+  void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedEnd>> answer);
 
   long random();
 

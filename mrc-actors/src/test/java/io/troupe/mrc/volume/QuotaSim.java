@@ -27,6 +27,7 @@ import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.QuotaScope;
 import io.troupe.actors.quota.Voucher;
+import io.troupe.actors.replica.SyncedEnd;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.AttributeChange;
@@ -603,6 +604,11 @@ final class QuotaSim {
               action.run();
             }
           });
+    }
+
+    @Override
+    public void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedEnd>> answer) {
+      throw new AssertionError("no client sets a size mark");
     }
 
     @Override

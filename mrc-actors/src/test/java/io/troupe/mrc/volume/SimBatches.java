@@ -77,6 +77,9 @@ final class SimBatches {
                   }
 
                   @Override
+                  public void released(long holder) {}
+
+                  @Override
                   public void gone(long holder) {
                     throw new AssertionError("nobody has a term");
                   }

@@ -11,6 +11,7 @@ import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.replica.SyncedEnd;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
@@ -242,6 +243,11 @@ final class SimPartition {
               action.run();
             }
           });
+    }
+
+    @Override
+    public void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedEnd>> answer) {
+      throw new AssertionError("no client sets a size mark");
     }
 
     @Override

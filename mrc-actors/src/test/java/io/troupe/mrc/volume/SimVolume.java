@@ -5,7 +5,9 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.Epoch;
+import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.replica.SyncedEnd;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.MetadataDurability;
@@ -168,6 +170,11 @@ final class SimVolume implements Surroundings, Batches.Port {
             served.batches().whenCertain(() -> acts(action), Optional.empty());
           }
         });
+  }
+
+  @Override
+  public void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedEnd>> answer) {
+    throw new AssertionError("no client sets a size mark");
   }
 
   @Override

@@ -374,7 +374,8 @@ public final class Elsewhere {
       case ReplicaRequest.FindExtents f ->
           passOn(to, file, f, r -> new ReplicaCommand.FindExtents(f.fromObject(), r));
       case ReplicaRequest.Sync s -> throw new IllegalArgumentException("answered here");
-      case ReplicaRequest.SyncOf s -> throw new IllegalArgumentException("answered here");
+      case ReplicaRequest.SyncOf _, ReplicaRequest.GetSyncedEnd _ ->
+          throw new IllegalArgumentException("answered here");
       case ReplicaRequest.Delete d -> throw new IllegalArgumentException("done here, too");
       case ReplicaRequest.Move m -> throw new IllegalArgumentException("answered here");
       case ReplicaRequest.Receive r -> throw new IllegalArgumentException("answered here");

@@ -204,6 +204,7 @@ final class ReplicaCore {
       case ReplicaRequest.Move m -> true;
       case ReplicaRequest.Sync s -> true;
       case ReplicaRequest.SyncOf s -> true;
+      case ReplicaRequest.GetSyncedEnd g -> true;
       case ReplicaRequest.Describe d -> true;
       case ReplicaRequest.FindExtents f -> true;
     };
@@ -240,6 +241,7 @@ final class ReplicaCore {
       }
       case ReplicaRequest.Sync s -> commits.sync(s);
       case ReplicaRequest.SyncOf s -> s.answer().accept(commits.syncedBy(s.former()));
+      case ReplicaRequest.GetSyncedEnd g -> g.answer().accept(Result.ok(objects.syncedEnd()));
       case ReplicaRequest.Truncate t when objects.isDeleted() -> refuseDeleted(t);
       case ReplicaRequest.Truncate t when isGone() -> passOn(t);
       case ReplicaRequest.Truncate t ->

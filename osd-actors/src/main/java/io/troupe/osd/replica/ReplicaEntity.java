@@ -36,12 +36,17 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.actor.typed.javadsl.TimerScheduler;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The Replica entity: a {@link ReplicaCore} on the disk's threads. It writes by itself; reads run
  * outside of it: a small one on the same thread once the entity is idle, others on further threads.
  */
 public final class ReplicaEntity {
+  /** The logger of an actor context would walk the stack once for each entity. */
+  private static final Logger LOG = LoggerFactory.getLogger(ReplicaEntity.class);
+
   static final String ELSEWHERE = "the content is served by another OSD, or will be";
 
   /** Waking another thread costs more than a read of this size. */
@@ -175,12 +180,11 @@ public final class ReplicaEntity {
       Optional<Place> place) {
     return Behaviors.setup(
         context -> {
-          context.setLoggerName(ReplicaEntity.class);
           FileObjects objects;
           try {
             objects = open.open();
           } catch (StoreFailure e) {
-            context.getLog().debug("replica={} event=open-failed", name(context), e);
+            LOG.debug("replica={} event=open-failed", name(context), e);
             end.accept(context.getSelf());
             return unreadable(e);
           }
@@ -254,7 +258,7 @@ public final class ReplicaEntity {
       case ReplicaCommand.FindExtents f ->
           core.take(new ReplicaRequest.FindExtents(f.fromObject(), f.replyTo()::tell));
       case ReplicaCommand.CopyRange c -> refuse(c, Errno.EOPNOTSUPP, "this node copies nothing");
-      case ReplicaCommand.Free f -> context.getLog().warn("event=unknown message={}", f);
+      case ReplicaCommand.Free f -> LOG.warn("event=unknown message={}", f);
       case ReplicaCommand.Move m -> core.take(new ReplicaRequest.Move(m.to(), m.replyTo()::tell));
       case ReplicaCommand.Receive r ->
           core.take(
@@ -266,6 +270,8 @@ public final class ReplicaEntity {
                   k.number(), k.truncateEpoch(), k.places(), k.former(), k.replyTo()::tell));
       case ReplicaCommand.SyncOf s ->
           core.take(new ReplicaRequest.SyncOf(s.former(), s.replyTo()::tell));
+      case ReplicaCommand.GetSyncedEnd g ->
+          core.take(new ReplicaRequest.GetSyncedEnd(g.replyTo()::tell));
       case ReplicaCommand.Discard d ->
           core.take(new ReplicaRequest.Discard(d.number(), d.from(), d.replyTo()::tell));
       case Copied c -> core.copied(c.ticket(), c.object(), c.bytes(), c.result());
@@ -281,7 +287,7 @@ public final class ReplicaEntity {
         stopping = true;
         core.stop();
       }
-      case ReplicaCommand.Local other -> context.getLog().warn("event=unknown message={}", other);
+      case ReplicaCommand.Local other -> LOG.warn("event=unknown message={}", other);
     }
     return stopping && core.isAtRest() ? Behaviors.stopped() : Behaviors.same();
   }
@@ -339,6 +345,7 @@ public final class ReplicaEntity {
       case ReplicaCommand.SyncOf s -> s.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Discard d -> d.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.CopyRange c -> c.replyTo().tell(Result.failed(errno, detail));
+      case ReplicaCommand.GetSyncedEnd g -> g.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Free f -> {}
       case ReplicaCommand.Local other -> {}
     }
@@ -417,9 +424,9 @@ public final class ReplicaEntity {
     @Override
     public void failed(Throwable why) {
       if (isOfTheDisk(why)) { // said once for all files, by who noticed it
-        context.getLog().debug("replica={} event=commit-failed", name(context), why);
+        LOG.debug("replica={} event=commit-failed", name(context), why);
       } else {
-        context.getLog().error("replica={} event=commit-failed", name(context), why);
+        LOG.error("replica={} event=commit-failed", name(context), why);
       }
       end.accept(context.getSelf());
     }
@@ -434,12 +441,8 @@ public final class ReplicaEntity {
 
     @Override
     public void gaveUp(int objects) {
-      context
-          .getLog()
-          .error(
-              "replica={} event=unsynced-data-lost objects={} cause=no-room",
-              name(context),
-              objects);
+      LOG.error(
+          "replica={} event=unsynced-data-lost objects={} cause=no-room", name(context), objects);
     }
   }
 

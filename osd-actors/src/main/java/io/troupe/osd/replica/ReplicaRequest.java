@@ -10,6 +10,7 @@ import io.troupe.actors.replica.MoveStatus;
 import io.troupe.actors.replica.ReplicaDescription;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.replica.Synced;
+import io.troupe.actors.replica.SyncedEnd;
 import io.troupe.actors.stream.Tail;
 import java.util.List;
 import java.util.Optional;
@@ -72,6 +73,9 @@ sealed interface ReplicaRequest {
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.SyncOf}. */
   record SyncOf(OsdId former, Consumer<Result<Synced>> answer) implements Asked<Synced> {}
+
+  /** See {@link io.troupe.actors.replica.ReplicaCommand.GetSyncedEnd}. */
+  record GetSyncedEnd(Consumer<Result<SyncedEnd>> answer) implements Asked<SyncedEnd> {}
 
   /** See {@link io.troupe.actors.replica.ReplicaCommand.Discard}. */
   record Discard(int number, Optional<OsdId> from, Consumer<Result<Done>> answer)

@@ -1,6 +1,9 @@
 package io.troupe.osd.replica;
 
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.replica.SyncedEnd;
+import io.troupe.actors.stream.ObjectPosition;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.Tail;
 import io.troupe.osd.store.FileObjects;
@@ -76,11 +79,17 @@ final class Writes {
         if (!Moving.isCopy(r.viewVersion()) && r.kind() != ObjectRequest.Kind.PUNCH) {
           tail().written(r.object(), r.offsetInObject(), r.lengthBytes());
         }
+        r.mtime().ifPresent(mtime -> objects.extendSyncedEnd(syncedEnd(r, mtime)));
         task.answer().ok(MemorySegment.NULL, objects.incarnation(), told(rank));
       }
     } catch (StoreFailure e) {
       task.answer().failed(e.errno(), e.detail());
     }
+  }
+
+  private static SyncedEnd syncedEnd(ObjectRequest r, FileTime mtime) {
+    long end = ObjectPosition.of(r.object(), r.offsetInObject() + r.lengthBytes());
+    return new SyncedEnd(r.truncateEpoch(), end, mtime);
   }
 
   private long writeNow(ObjectTask task, boolean appended) throws StoreFailure {

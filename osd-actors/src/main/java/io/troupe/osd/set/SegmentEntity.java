@@ -220,6 +220,7 @@ final class SegmentEntity {
       case ReplicaCommand.Keep k -> refuse(k);
       case ReplicaCommand.Discard d -> refuse(d);
       case ReplicaCommand.SyncOf s -> refuse(s);
+      case ReplicaCommand.GetSyncedEnd g -> refuse(g);
       case ReplicaCommand.CopyRange c -> refuse(c);
     }
     return Behaviors.same();

@@ -5,6 +5,7 @@ import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.replica.FormerOsd;
 import io.troupe.actors.replica.ReplicaExtents;
+import io.troupe.actors.replica.SyncedEnd;
 import io.troupe.lsm.Durability;
 import java.lang.foreign.MemorySegment;
 import java.util.HashMap;
@@ -81,10 +82,12 @@ public final class FileObjects {
   private final ObjectIndex.Noted noted;
   private boolean hasNote;
   private @Nullable Supplier<byte[]> noting;
+  private SyncedEnd syncedEnd;
 
   FileObjects(ObjectStore store, FileId file, FileRecord record, ObjectIndex.Noted noted) {
     this.noted = noted;
     this.hasNote = noted.note().isPresent();
+    this.syncedEnd = noted.note().map(CommitNote::syncedEnd).orElse(SyncedEnd.NONE);
     this.store = store;
     this.file = file;
     this.blocks = new Blocks(store, file);
@@ -129,7 +132,17 @@ public final class FileObjects {
 
   /** What the owner before this one has noted with its last commit. */
   public Optional<byte[]> note() {
-    return noted.note();
+    return noted.note().map(CommitNote::ofOwner);
+  }
+
+  /** Includes writes whose commit is still to come. */
+  public SyncedEnd syncedEnd() {
+    return syncedEnd;
+  }
+
+  /** Records the end of a write, for the commit that makes the write durable. */
+  public void extendSyncedEnd(SyncedEnd ofWrite) {
+    syncedEnd = syncedEnd.and(ofWrite);
   }
 
   /** Whether the index has lost no later one. */
@@ -153,7 +166,7 @@ public final class FileObjects {
       }
     } else if (noting != null) {
       hasNote = true;
-      change.inlinePuts().put(ObjectIndex.NOTE, noting.get());
+      change.inlinePuts().put(ObjectIndex.NOTE, new CommitNote(syncedEnd, noting.get()).encode());
     }
   }
 

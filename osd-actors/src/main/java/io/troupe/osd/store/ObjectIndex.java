@@ -111,13 +111,13 @@ final class ObjectIndex {
    *
    * @param isLast the index has lost none that came later
    */
-  record Noted(Optional<byte[]> note, boolean isLast) {}
+  record Noted(Optional<CommitNote> note, boolean isLast) {}
 
   Noted note(FileId file) throws StoreFailure {
     try {
       Optional<Versioned> found = records.getVersioned(inline, ObjectKeys.object(file, NOTE));
       return new Noted(
-          found.map(Versioned::value),
+          found.map(Versioned::value).map(CommitNote::decode),
           losses.areNone() || losses.areBefore(found.map(Versioned::sequence).orElse(0L)));
     } catch (StoreException e) {
       throw unreadable(file, e);

@@ -36,6 +36,7 @@ import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 
 /**
@@ -87,9 +88,13 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
   private int fsyncs;
 
   ClusterSim(long seed, SafetyRules rules) throws IOException {
+    this(seed, rules, Scenario::draw);
+  }
+
+  ClusterSim(long seed, SafetyRules rules, Function<SimEvents, Scenario> draw) throws IOException {
     this.events = new SimEvents(seed);
     this.rules = rules;
-    this.scenario = Scenario.draw(events);
+    this.scenario = draw.apply(events);
     // Only a journal that has room tells the next process of a mount which writes are unsynced.
     this.promises = new Promises(events, scenario.unsyncedMemoryBytes() >= 1 << 20);
     this.mrcLink = new SimLink(events);
@@ -136,12 +141,16 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
     return Result.ok(new XLocSet(1, List.of(new ReplicaLocation(striping, columns))));
   }
 
-  Counts run() {
+  void startServers() {
     events.trace(scenario);
     if (scenario.isNetworkReliable()) {
       repairNetwork();
     }
     mrc.start();
+  }
+
+  Counts run() {
+    startServers();
     if (scenario.features().contains(VolumeFeature.QUOTAS)) {
       // Never reached: writers need vouchers, but EDQUOT is an error.
       Amount limit = new Amount(1L << 40, 1 << 20);
@@ -242,6 +251,11 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
   @Override
   public void sessionExpired() {
     promises.opensExpired();
+  }
+
+  @Override
+  public void sizeRecoveryIsLate(long inode) {
+    promises.mayShowOldSize.add(inode);
   }
 
   @Override

@@ -72,7 +72,8 @@ final class ClusterSimTest {
     "DATA_BEFORE_NAME, NONE",
     "DEADLINE_WITHIN_TERM, SILENT_WRITERS",
     "VERIFY_AFTER_LOST_TERM, SILENT_WRITERS",
-    "RECOVER_JOURNAL, NEW_FILES"
+    "RECOVER_JOURNAL, NEW_FILES",
+    "WAIT_FOR_SIZE_RECOVERY, DYING_LOGGERS"
   })
   void detectsADisabledRule(String rule, Focus focus) {
     SafetyRules rules = new SafetyRules(rule);

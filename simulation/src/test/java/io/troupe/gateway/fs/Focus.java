@@ -6,9 +6,12 @@ import static io.troupe.gateway.fs.Faults.Kind.DISTURB_OSD;
 import static io.troupe.gateway.fs.Faults.Kind.KILL_MOUNT;
 import static io.troupe.gateway.fs.Faults.Kind.KILL_MRC;
 import static io.troupe.gateway.fs.Faults.Kind.KILL_OSD;
+import static io.troupe.gateway.fs.Faults.Kind.MOUNT_LOSES_POWER;
+import static io.troupe.gateway.fs.Faults.Kind.MRC_LOSES_POWER;
 import static io.troupe.gateway.fs.Faults.Kind.OSD_LOSES_POWER;
 import static io.troupe.gateway.fs.Faults.Kind.PAUSE_MOUNT;
 import static io.troupe.gateway.fs.Faults.Kind.STALL_KERNEL;
+import static io.troupe.gateway.fs.Workload.Task.LOGS;
 import static io.troupe.gateway.fs.Workload.Task.NAMES;
 import static io.troupe.gateway.fs.Workload.Task.OWNER;
 import static io.troupe.gateway.fs.Workload.Task.SHARED_FILE;
@@ -25,7 +28,8 @@ enum Focus {
   SILENT_WRITERS,
   CACHED_ATTRIBUTES,
   CONTENDED_NAMES,
-  NEW_FILES;
+  NEW_FILES,
+  DYING_LOGGERS;
 
   /** Half of the seeds have no focus. */
   private static final int PERIOD = 2 * (values().length - 1);
@@ -52,6 +56,11 @@ enum Focus {
           s.focusedOn(OWNER, List.of(CUT_OFF_MOUNT, STALL_KERNEL, KILL_MRC), false);
       case CONTENDED_NAMES -> s.focusedOn(NAMES, List.of(KILL_MRC, STALL_KERNEL), false);
       case NEW_FILES -> s.focusedOn(SMALL_FILES, List.of(KILL_MOUNT, OSD_LOSES_POWER), false);
+      case DYING_LOGGERS ->
+          s.focusedOn(
+              LOGS,
+              List.of(MOUNT_LOSES_POWER, CUT_OFF_MOUNT, KILL_MOUNT, MRC_LOSES_POWER, KILL_OSD),
+              false);
     };
   }
 }

@@ -6,9 +6,11 @@ import io.troupe.actors.fs.Name;
 import io.troupe.mrc.volume.SharedHistory;
 import io.troupe.simulation.SimEvents;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.stream.Stream;
 
 /**
@@ -25,6 +27,9 @@ final class Promises {
 
   /** The creation of each small file, in the order of their names. */
   final List<SmallFile> smallFiles = new ArrayList<>();
+
+  /** Files whose attributes may lack synced appends. Reads must return those all the same. */
+  final Set<Long> mayShowOldSize = new HashSet<>();
 
   private final SimEvents events;
   private final boolean coversTakeOver;

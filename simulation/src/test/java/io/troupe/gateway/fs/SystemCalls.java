@@ -328,7 +328,8 @@ final class SystemCalls {
 
   private void checkSize(Attributes a, long since) {
     if (a.isRegular() && !isDeleted(a.inode())) {
-      promises.content(a.inode()).checkSizeSeen(a.sizeBytes(), a.sizeBytes(), since, mount.number);
+      long atMost = promises.mayShowOldSize.contains(a.inode()) ? Long.MAX_VALUE : a.sizeBytes();
+      promises.content(a.inode()).checkSizeSeen(a.sizeBytes(), atMost, since, mount.number);
     }
   }
 

@@ -22,6 +22,8 @@ final class Workload {
     SHARED_FILE,
     /** Creates small files, as tar does, or lists and reads them. */
     SMALL_FILES,
+    /** Creates files and appends records with an fsync each, or lists and reads the files. */
+    LOGS,
     /** Creates, renames and removes two names that all mounts use, and uses the files. */
     NAMES,
     /** Changes and reads the owner of a shared file. */
@@ -137,6 +139,13 @@ final class Workload {
                 cluster.sharedFiles.get(events.oneIn(4) ? 1 : 0),
                 opened -> use(opened, Ledger.UNITS, events.random.nextInt(1, 16)));
         case SMALL_FILES -> smallFiles();
+        case LOGS -> {
+          if (isBusy && !events.oneIn(3)) {
+            calls.createSmall(Name.of("f" + ++numbers), created -> log(created, 0));
+          } else {
+            smallFiles();
+          }
+        }
         case NAMES -> names(events.random.nextInt(2));
         case OWNER -> {
           if (events.oneIn(3)) {
@@ -204,6 +213,16 @@ final class Workload {
       created.ifPresentOrElse(
           h -> calls.write(h, 0, units, events.oneIn(12) ? () -> calls.fsync(h, close) : close),
           this::next);
+    }
+
+    private void log(Optional<SystemCalls.Handle> created, int records) {
+      if (created.isEmpty() || records == SMALL_FILE_UNITS - 1 || events.oneIn(12)) {
+        use(created, SMALL_FILE_UNITS, events.oneIn(2) ? 0 : 4);
+      } else {
+        SystemCalls.Handle file = created.get();
+        calls.write(
+            file, records, records + 1, () -> calls.fsync(file, () -> log(created, records + 1)));
+      }
     }
 
     /** Looks a name up before it changes it, as the kernel does. */

@@ -2,6 +2,7 @@ package io.troupe.mrc.volume;
 
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Attributes;
@@ -14,7 +15,9 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.replica.SyncedEnd;
 import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
@@ -37,6 +40,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -84,6 +88,9 @@ public final class SimMrc {
 
     /** After a restart, the MRC no longer waits for clients to report their opens. */
     default void graceOver() {}
+
+    /** The MRC stops holding lookups of a file back, although an OSD has not told its size. */
+    default void sizeRecoveryIsLate(long inode) {}
   }
 
   private final SimEvents events;
@@ -150,6 +157,16 @@ public final class SimMrc {
         ? new VolumeCommand.RenewTerm(
             c.holder(), c.number(), c.session(), 1, c.heard(), c.done(), c.handsOver(), c.replyTo())
         : command;
+  }
+
+  /** The batches in the log. */
+  public int commits() {
+    return log.size();
+  }
+
+  /** A file as the records have it. */
+  public FileDescription describe(long inode) {
+    return namespace.describe(inode).orThrow();
   }
 
   public boolean exists(long inode) {
@@ -327,6 +344,17 @@ public final class SimMrc {
     @Override
     public long nanos() {
       return events.nanos();
+    }
+
+    @Override
+    public void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedEnd>> answer) {
+      CompletableFuture<Result<SyncedEnd>> first = new CompletableFuture<>();
+      var unused = first.thenAccept(result -> after(Duration.ZERO, () -> answer.accept(result)));
+      tellReplica(osd, fileId(inode), new ReplicaCommand.GetSyncedEnd(replyTo(first::complete)));
+      after(SETTINGS.requestTimeout(), () -> first.complete(Result.failed(Errno.EAGAIN)));
+      after(
+          SizeRecovery.BLOCKS_FOR.minusMillis(1),
+          () -> namespace.sizeMark(inode).ifPresent(mark -> cluster.sizeRecoveryIsLate(inode)));
     }
 
     @Override

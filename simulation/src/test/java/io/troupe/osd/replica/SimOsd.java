@@ -363,6 +363,7 @@ public final class SimOsd {
           case ReplicaCommand.FindExtents c ->
               new ReplicaRequest.FindExtents(c.fromObject(), c.replyTo()::tell);
           case ReplicaCommand.Delete c -> new ReplicaRequest.Delete(c.replyTo()::tell);
+          case ReplicaCommand.GetSyncedEnd c -> new ReplicaRequest.GetSyncedEnd(c.replyTo()::tell);
           default -> throw new AssertionError("not simulated: " + command);
         });
   }

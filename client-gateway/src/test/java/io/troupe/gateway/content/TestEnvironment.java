@@ -1,0 +1,26 @@
+package io.troupe.gateway.content;
+
+import io.troupe.actors.fs.Attributes;
+import java.util.Optional;
+
+/** The surroundings of a flush, as a test sets them. */
+final class TestEnvironment implements FlushCore.Environment {
+  boolean syncsLater;
+  long aloneSince;
+  Optional<Attributes> held = Optional.empty();
+
+  @Override
+  public boolean syncsLater() {
+    return syncsLater;
+  }
+
+  @Override
+  public long aloneSince() {
+    return aloneSince;
+  }
+
+  @Override
+  public Optional<Attributes> heldForSizeMark() {
+    return held;
+  }
+}

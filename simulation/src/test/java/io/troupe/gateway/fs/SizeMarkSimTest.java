@@ -1,0 +1,217 @@
+package io.troupe.gateway.fs;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.volume.SimRefs;
+import io.troupe.osd.replica.SimOsd;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+
+/** Fsyncs of a growing file that bypass the MRC, on the parts of a {@link ClusterSim}. */
+final class SizeMarkSimTest {
+  private static final Name LOG = Name.of("log");
+  private static final int RECORD_BYTES = 1024;
+  private static final Duration LIMIT = Duration.ofMinutes(5);
+
+  /** A cluster in which the first mount has created a log, striped over all OSDs. */
+  private static final class Run {
+    final ClusterSim cluster;
+    final SimMount writer;
+    final SimMount reader;
+    final long handle;
+    final long inode;
+    long sizeBytes;
+
+    Run(MetadataDurability durability) throws IOException {
+      List<SimMount.Kind> mounts = List.of(SimMount.Kind.DEFERRING, SimMount.Kind.DEFERRING);
+      Scenario quiet =
+          new Scenario(
+              durability,
+              Set.of(),
+              Scenario.OSDS,
+              0,
+              1 << 20,
+              mounts,
+              false,
+              false,
+              true,
+              false,
+              false,
+              List.of(),
+              List.of(),
+              1);
+      cluster = new ClusterSim(1, SafetyRules.ALL, events -> quiet);
+      cluster.startServers();
+      writer = cluster.mounts.getFirst();
+      reader = cluster.mounts.getLast();
+      var unused = lookup(writer, LOG); // begins a term
+      pass(Duration.ofMillis(100));
+      OpenedFile created =
+          call(writer, fs -> fs.create(FileId.ROOT_INODE, LOG, 0644, Caller.ROOT, true, false))
+              .orThrow();
+      handle = created.handle();
+      inode = created.attributes().inode();
+    }
+
+    <T> Result<T> call(
+        SimMount mount, Function<VolumeFileSystem, CompletionStage<Result<T>>> call) {
+      CompletableFuture<Result<T>> reply = new CompletableFuture<>();
+      mount.call(call, reply::complete);
+      cluster.events.runUntil(reply::isDone, LIMIT);
+      return reply.join();
+    }
+
+    void pass(Duration time) {
+      long end = cluster.events.nanos() + time.toNanos();
+      cluster.events.after(time, () -> {});
+      cluster.events.runUntil(() -> cluster.events.nanos() >= end, LIMIT);
+    }
+
+    Result<Attributes> lookup(SimMount mount, Name name) {
+      return call(mount, fs -> fs.lookup(FileId.ROOT_INODE, name));
+    }
+
+    void appendAndSync(int records) {
+      appendAndSync(records, RECORD_BYTES);
+    }
+
+    void appendAndSync(int records, int bytes) {
+      MemorySegment record = MemorySegment.ofArray(new byte[bytes]).fill((byte) 1);
+      for (int i = 0; i < records; i++) {
+        sizeBytes += call(writer, fs -> fs.write(handle, sizeBytes, record, false)).orThrow();
+        call(writer, fs -> fs.fsync(handle)).orThrow();
+      }
+    }
+
+    long sizeAtMrc() {
+      return cluster.mrc.describe(inode).attributes().sizeBytes();
+    }
+
+    void allLosePower(Duration osdOutage) {
+      writer.losePower(1, () -> {});
+      for (int osd = 0; osd < Scenario.OSDS; osd++) {
+        cluster.crashOsd(osd, SimOsd::losePower, cluster.events.nanos() + osdOutage.toNanos());
+      }
+      var unused = cluster.mrc.losePower();
+      cluster.mrc.start();
+    }
+  }
+
+  private static Run marked() throws IOException {
+    Run run = new Run(MetadataDurability.INTERVAL);
+    run.appendAndSync(14);
+    assertThat(run.sizeAtMrc()).isLessThan(run.sizeBytes);
+    return run;
+  }
+
+  @Test
+  void fiftyFsyncsCostTheMrcAtMostOnePeriodicReport() throws IOException {
+    Run run = marked();
+    int before = run.cluster.mrc.commits();
+
+    run.appendAndSync(50, 16); // a write that fills an object leaves without its sync
+
+    assertThat(run.cluster.mrc.commits() - before).isLessThanOrEqualTo(1);
+  }
+
+  @Test
+  void theSizeAndTimeOfTheLastFsyncSurviveABlackout() throws IOException {
+    Run run = marked();
+    Attributes synced = run.lookup(run.writer, LOG).orThrow();
+
+    run.allLosePower(Duration.ZERO);
+
+    Attributes found = run.lookup(run.reader, LOG).orThrow();
+    assertThat(found.sizeBytes()).isEqualTo(run.sizeBytes);
+    assertThat(found.mtime()).isEqualTo(synced.mtime());
+  }
+
+  @Test
+  void anFsyncAfterARenameMakesTheRenameDurable() throws IOException {
+    Run run = marked();
+    Name renamed = Name.of("renamed");
+    long root = FileId.ROOT_INODE;
+    run.call(run.writer, fs -> fs.rename(root, LOG, root, renamed, RenameMode.NO_REPLACE))
+        .orThrow();
+
+    run.appendAndSync(1);
+
+    assertThat(run.sizeAtMrc()).isEqualTo(run.sizeBytes);
+    run.allLosePower(Duration.ZERO);
+    assertThat(run.lookup(run.reader, renamed).orThrow().sizeBytes()).isEqualTo(run.sizeBytes);
+  }
+
+  @Test
+  void whileAnOsdIsDownTheFileCanBeLookedUpButNotOpened() throws IOException {
+    Run run = marked();
+    Duration outage = Duration.ofMinutes(2);
+
+    run.allLosePower(outage);
+
+    assertThat(run.lookup(run.reader, LOG).orThrow().inode()).isEqualTo(run.inode);
+    assertThat(run.call(run.reader, fs -> fs.open(run.inode, false)))
+        .isInstanceOfSatisfying(
+            Result.Failed.class, f -> assertThat(f.errno()).isEqualTo(Errno.EIO));
+    run.pass(outage);
+    assertThat(run.lookup(run.reader, LOG).orThrow().sizeBytes()).isEqualTo(run.sizeBytes);
+  }
+
+  @Test
+  void aFileChangesItsOsdOnlyWhenTheMrcHasItsSize() throws IOException {
+    Run run = marked();
+    var xlocs = run.cluster.mrc.describe(run.inode).xlocs().orElseThrow();
+    OsdId from = xlocs.first().osds().getFirst();
+    CompletableFuture<Result<?>> moved = new CompletableFuture<>();
+
+    run.cluster.mrc.ask(
+        new VolumeCommand.Relocate(
+            run.inode,
+            xlocs.version(),
+            from,
+            new OsdId(new UUID(9, 9)),
+            SimRefs.to(moved::complete)));
+    run.cluster.events.runUntil(moved::isDone, LIMIT);
+
+    assertThat(moved.join()).isInstanceOf(Result.Ok.class);
+    assertThat(run.sizeAtMrc()).isEqualTo(run.sizeBytes);
+  }
+
+  @Test
+  void aFileThatIsNoLongerSyncedLosesItsMarkAndNeedsNoOsdToBeOpened() throws IOException {
+    Run run = marked();
+    run.pass(Duration.ofSeconds(3));
+    run.call(run.writer, fs -> fs.fsyncDirectory(FileId.ROOT_INODE)).orThrow();
+
+    run.allLosePower(LIMIT);
+
+    OpenedFile opened = run.call(run.reader, fs -> fs.open(run.inode, false)).orThrow();
+    assertThat(opened.attributes().sizeBytes()).isEqualTo(run.sizeBytes);
+  }
+
+  @Test
+  void withDurabilityAlwaysEveryFsyncReachesTheMrc() throws IOException {
+    Run run = new Run(MetadataDurability.ALWAYS);
+
+    run.appendAndSync(14);
+
+    assertThat(run.sizeAtMrc()).isEqualTo(run.sizeBytes);
+  }
+}
