@@ -618,6 +618,8 @@ public sealed interface VolumeCommand {
    *     size than the MRC, which asks them if the writer loses its delegation. EAGAIN while the
    *     file has the mark of another client
    * @param removesMark identifies the client's size mark, which this report makes obsolete
+   * @param deadHolder whose successor reports all that it has written, so that its mark is
+   *     obsolete; 0 in other reports
    */
   record ReportSize(
       long inode,
@@ -628,7 +630,8 @@ public sealed interface VolumeCommand {
       ActorRef<Result<Attributes>> replyTo,
       @Added boolean handsBack,
       @Added Optional<FileTime> setsMark,
-      @Added Optional<FileTime> removesMark)
+      @Added Optional<FileTime> removesMark,
+      @Added long deadHolder)
       implements Change {
     public ReportSize(
         long inode,
@@ -647,7 +650,8 @@ public sealed interface VolumeCommand {
           replyTo,
           handsBack,
           Optional.empty(),
-          Optional.empty());
+          Optional.empty(),
+          0);
     }
 
     public ReportSize(

@@ -113,6 +113,11 @@ public final class Flush {
     }
 
     @Override
+    public long changes() {
+      return mrc.changes();
+    }
+
+    @Override
     public Optional<Attributes> heldForSizeMark() {
       return mrc.heldForSizeMark(inode);
     }
@@ -320,7 +325,8 @@ public final class Flush {
                       r,
                       handsBack,
                       known.setsMark(),
-                      known.removesMark());
+                      known.removesMark(),
+                      0);
               return durable ? new VolumeCommand.Durable(report) : report;
             });
   }

@@ -48,6 +48,9 @@ final class FlushCore {
 
     /** See {@link io.troupe.gateway.ports.Mrc#heldForSizeMark}. */
     Optional<Attributes> heldForSizeMark();
+
+    /** See {@link io.troupe.gateway.delegation.Holder#changes}. */
+    long changes();
   }
 
   private sealed interface Turn {
@@ -102,6 +105,7 @@ final class FlushCore {
   private final Map<OsdId, Question> asked = new HashMap<>(0);
   private KnownContent.@Nullable Report report;
   private long reportAloneSince;
+  private long reportChanges;
   private SyncPoint thisSync = SyncPoint.NONE;
 
   /** The MRC is asked what it has on its disk, and may have to be told again then. */
@@ -218,7 +222,9 @@ final class FlushCore {
   }
 
   private Optional<SizeMark.Lease> lease() {
-    return state.heldForSizeMark().map(held -> new SizeMark.Lease(state.aloneSince(), held));
+    return state
+        .heldForSizeMark()
+        .map(held -> new SizeMark.Lease(state.aloneSince(), state.changes(), held));
   }
 
   private void markSyncPoint(Flushing how) {
@@ -284,6 +290,7 @@ final class FlushCore {
 
   private FlushStep takeReport(Flushing how) {
     reportAloneSince = state.aloneSince();
+    reportChanges = state.changes();
     report = content.takeReport(marks(how));
     return new FlushStep.Report(report, how.isDurable() || report.setsMark().isPresent());
   }
@@ -395,7 +402,7 @@ final class FlushCore {
     report = null;
     if (answer instanceof Result.Ok<Attributes>(Attributes a)) {
       content.reaches(a);
-      content.reported(made, new SizeMark.Lease(reportAloneSince, a));
+      content.reported(made, new SizeMark.Lease(reportAloneSince, reportChanges, a));
     } else {
       content.notReported(made);
     }

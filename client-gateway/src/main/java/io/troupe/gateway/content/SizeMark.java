@@ -14,12 +14,12 @@ import java.util.Optional;
  */
 final class SizeMark {
   /**
-   * The delegation under which the mark counts. Any other change of the inode has to be made
-   * durable by the MRC, and shows in the attributes.
+   * The state in which the mark counts. After any other change, an fsync has to reach the MRC.
    *
    * @param aloneSince see {@link io.troupe.gateway.delegation.Holder#aloneSince}
+   * @param changes see {@link io.troupe.gateway.delegation.Holder#changes}
    */
-  record Lease(long aloneSince, Attributes attributes) {}
+  record Lease(long aloneSince, long changes, Attributes attributes) {}
 
   /** Identifies the newest mark. */
   private FileTime id = FileTime.EPOCH;

@@ -72,6 +72,7 @@ public final class Holder implements Delegations {
   /** Changes that are to be sent, and of which nobody knows yet what they concern. */
   private int changesToCome;
 
+  private final AtomicLong changes = new AtomicLong();
   private final AtomicLong handOvers = new AtomicLong();
 
   public Holder(Around around, Set<Rule> rules) {
@@ -296,6 +297,7 @@ public final class Holder implements Delegations {
       if (change.isPresent()) {
         cache.deferred(change.get());
         reach.deferred();
+        changes.incrementAndGet();
         return new Deferral.Made(change.get());
       }
       return forecast.unclaimed().isEmpty()
@@ -452,6 +454,14 @@ public final class Holder implements Delegations {
     synchronized (cache) {
       cache.ended(change, answer, isFirst);
     }
+    if (!change.isReport()) {
+      changes.incrementAndGet();
+    }
+  }
+
+  /** Grows with each change of the namespace that this client has deferred or completed. */
+  public long changes() {
+    return changes.get();
   }
 
   /** What a Volume has sent. */

@@ -28,6 +28,7 @@ import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.succession.Succession;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -184,7 +185,9 @@ record TakeOver(
   private CompletionStage<?> inherit(
       Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held) {
     files.beginBehind(handles.stream().mapToLong(Inherited::handle).max().orElse(0));
-    return inSteps(handles, this::report)
+    return inSteps(
+            List.copyOf(writtenByFile(handles).entrySet()),
+            e -> report(e.getKey(), e.getValue(), dead))
         .thenCompose(
             done -> tellAll(r -> new VolumeCommand.EndTerm(dead.holder(), Long.MAX_VALUE, r)))
         .thenCompose(done -> inSteps(handles, this::open))
@@ -254,24 +257,40 @@ record TakeOver(
                     : CompletableFuture.completedFuture(answer));
   }
 
-  private CompletionStage<?> report(Inherited file) {
-    if (file.written().isEmpty()) {
-      return CompletableFuture.completedFuture(Done.DONE);
+  /** One report covers all handles of a file, because it removes the file's size mark. */
+  private static Map<Long, Written> writtenByFile(List<Inherited> handles) {
+    Map<Long, Written> files = new LinkedHashMap<>();
+    handles.forEach(h -> h.written().ifPresent(w -> files.merge(h.inode(), w, TakeOver::both)));
+    return files;
+  }
+
+  private static Written both(Written a, Written b) {
+    if (a.truncateEpoch() != b.truncateEpoch()) {
+      return a.truncateEpoch() > b.truncateEpoch() ? a : b;
     }
-    Written w = file.written().get();
+    return new Written(
+        a.truncateEpoch(),
+        Math.max(a.sizeBytes(), b.sizeBytes()),
+        a.mtime().compareTo(b.mtime()) > 0 ? a.mtime() : b.mtime());
+  }
+
+  private CompletionStage<?> report(long inode, Written w, Identity dead) {
     return untilAnswered(
         () ->
             mrc.<Attributes>once(
-                PartitionId.ofInode(volume, file.inode()),
+                PartitionId.ofInode(volume, inode),
                 r ->
                     new VolumeCommand.ReportSize(
-                        file.inode(),
+                        inode,
                         w.truncateEpoch(),
-                        recovery.sentBytes(file.inode(), w.sizeBytes()),
+                        recovery.sentBytes(inode, w.sizeBytes()),
                         w.mtime(),
                         false,
                         r,
-                        true)));
+                        true,
+                        Optional.empty(),
+                        Optional.empty(),
+                        dead.holder())));
   }
 
   /** Reopens a handle, and syncs what the dead process has written through it. */

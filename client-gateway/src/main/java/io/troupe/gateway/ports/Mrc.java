@@ -236,6 +236,11 @@ public final class Mrc {
         : Optional.empty();
   }
 
+  /** See {@link Holder#changes}; 0 for a client without delegations. */
+  public long changes() {
+    return holder.get().map(Holder::changes).orElse(0L);
+  }
+
   /** Whether reads may show how it was a while ago. */
   public boolean isRelaxed() {
     return relaxed.isPresent();

@@ -52,7 +52,7 @@ final class KnownContentTest {
     assertThat(known.overlay(stored(100, 3)).sizeBytes()).isEqualTo(500);
     assertThat(known.overlay(stored(100, 3)).mtime()).isEqualTo(LATER);
 
-    known.reported(report, new SizeMark.Lease(0, stored(500, 3)));
+    known.reported(report, new SizeMark.Lease(0, 0, stored(500, 3)));
     assertThat(known.overlay(stored(100, 3)).sizeBytes()).isEqualTo(500);
   }
 

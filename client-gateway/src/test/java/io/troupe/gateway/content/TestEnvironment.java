@@ -7,7 +7,6 @@ import java.util.Optional;
 final class TestEnvironment implements FlushCore.Environment {
   boolean syncsLater;
   long aloneSince;
-  Optional<Attributes> held = Optional.empty();
 
   @Override
   public boolean syncsLater() {
@@ -20,7 +19,12 @@ final class TestEnvironment implements FlushCore.Environment {
   }
 
   @Override
+  public long changes() {
+    return 0;
+  }
+
+  @Override
   public Optional<Attributes> heldForSizeMark() {
-    return held;
+    return Optional.empty();
   }
 }

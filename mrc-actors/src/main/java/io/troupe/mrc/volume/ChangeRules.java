@@ -125,7 +125,7 @@ final class ChangeRules {
                 .by(new Author(holder, Author.Waits.FOR_NONE))
                 .regardless()
             : growing(report, c, c.replyTo(), attempt, Replay.ATTRIBUTES).writing(a -> c.inode());
-    return c.setsMark().isEmpty() && c.removesMark().isEmpty()
+    return c.setsMark().isEmpty() && c.removesMark().isEmpty() && c.deadHolder() == 0
         ? change
         : change.whenEnded(() -> sizes.changed(c.inode()));
   }
@@ -140,6 +140,9 @@ final class ChangeRules {
     Result<Attributes> result = reportSize(c, attempt, n);
     if (result instanceof Result.Ok<Attributes>) {
       c.removesMark().ifPresent(id -> n.removeSizeMark(new SizeMarks.Mark(inode, holder, id)));
+      if (c.deadHolder() != 0) {
+        n.sizeMark(inode).filter(m -> m.holder() == c.deadHolder()).ifPresent(n::removeSizeMark);
+      }
       c.setsMark().ifPresent(id -> n.setSizeMark(new SizeMarks.Mark(inode, holder, id)));
     }
     return result;

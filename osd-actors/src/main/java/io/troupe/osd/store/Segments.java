@@ -55,6 +55,9 @@ final class Segments implements AutoCloseable {
    */
   private static final int SCATTERED_TOGETHER = 4;
 
+  /** So few holes are punched without waiting for a pause. */
+  private static final int FEW_RUNS = 256;
+
   private static final long AMPLE_BYTES = 4L << 30;
 
   private final BlockDisk disk;
@@ -306,7 +309,7 @@ final class Segments implements AutoCloseable {
     checkSpace();
     Runs rest;
     synchronized (collecting) {
-      boolean isBusy = hasCollectedLately && collected.size() > FREED_TOGETHER;
+      boolean isBusy = hasCollectedLately && collected.size() > FEW_RUNS;
       hasCollectedLately = false;
       if (isBusy && mayWait()) {
         return;

@@ -160,6 +160,34 @@ final class SizeMarkSimTest {
   }
 
   @Test
+  void anFsyncMakesEarlierChangesOfOtherFilesDurable() throws IOException {
+    Run run = marked();
+    Name other = Name.of("other");
+    run.call(run.writer, fs -> fs.makeDirectory(FileId.ROOT_INODE, other, 0755, Caller.ROOT))
+        .orThrow();
+
+    run.appendAndSync(1);
+
+    assertThat(run.sizeAtMrc()).isEqualTo(run.sizeBytes);
+    run.allLosePower(Duration.ZERO);
+    assertThat(run.lookup(run.reader, other)).isInstanceOf(Result.Ok.class);
+  }
+
+  @Test
+  void aTakeoverNeedsNoOsdToReopenTheFile() throws IOException {
+    Run run = marked();
+    run.writer.opened(run.handle, run.inode);
+    run.writer.written(run.handle);
+    run.cluster.crashOsd(0, SimOsd::kill, Long.MAX_VALUE);
+
+    run.writer.kill(1);
+
+    run.pass(Duration.ofSeconds(10));
+    assertThat(run.writer.isServing()).isTrue();
+    assertThat(run.sizeAtMrc()).isEqualTo(run.sizeBytes);
+  }
+
+  @Test
   void whileAnOsdIsDownTheFileCanBeLookedUpButNotOpened() throws IOException {
     Run run = marked();
     Duration outage = Duration.ofMinutes(2);
