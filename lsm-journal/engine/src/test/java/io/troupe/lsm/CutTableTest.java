@@ -15,7 +15,6 @@ import io.troupe.lsm.version.Manifest;
 import io.troupe.lsm.version.TableMeta;
 import io.troupe.lsm.version.Version;
 import io.troupe.lsm.version.VersionEdit;
-import io.troupe.testkit.TestLength;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
@@ -48,7 +47,7 @@ class CutTableTest {
     int size = whole.bytes(TableFormat.fileName(NUMBER)).length;
     SimDisk source = whole.afterPowerLoss();
     int kept = 0;
-    for (int cut = 0; cut < size; cut += TestLength.of(3, 1)) {
+    for (int cut = 0; cut < size; cut++) {
       SimDisk disk = source.afterPowerLoss();
       try (DiskFile file = disk.open(TableFormat.fileName(NUMBER))) {
         file.truncate(cut);

@@ -6,7 +6,6 @@ import static java.nio.file.StandardOpenOption.DSYNC;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import com.sun.nio.file.ExtendedOpenOption;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -30,7 +29,7 @@ public final class TrainingWorkload {
 
   private final Path root;
   private final Random random = new Random(1);
-  private final ByteBuffer buffer = ByteBuffer.allocateDirect(MIB + BLOCK).alignedSlice(BLOCK);
+  private final ByteBuffer buffer = ByteBuffer.allocateDirect(MIB);
 
   private TrainingWorkload(Path root) {
     this.root = root;
@@ -102,20 +101,24 @@ public final class TrainingWorkload {
       }
       out.force(true);
     }
-    try (FileChannel in = FileChannel.open(file, READ, ExtendedOpenOption.DIRECT)) {
-      for (int i = 0; i < LARGE_MIB; i++) {
-        in.read(bytes(MIB));
-      }
-      for (int i = 0; i < 1000; i++) {
-        in.read(bytes(BLOCK), randomBlock());
-      }
-    }
+    readUncached(file, MIB, LARGE_MIB);
+    readUncached(file, BLOCK, 1000);
     try (FileChannel out = FileChannel.open(file, WRITE)) {
       for (int i = 0; i < 1000; i++) {
         out.write(bytes(BLOCK), randomBlock());
       }
       out.force(true);
     }
+  }
+
+  /** Java has no supported way to bypass the page cache. */
+  private static void readUncached(Path file, int bytes, int count) throws IOException {
+    new ProcessBuilder("dd", "if=" + file, "iflag=direct", "bs=" + bytes, "count=" + count)
+        .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+        .redirectError(ProcessBuilder.Redirect.DISCARD)
+        .start()
+        .onExit()
+        .join();
   }
 
   private long randomBlock() {
