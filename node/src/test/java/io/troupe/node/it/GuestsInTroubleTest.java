@@ -53,8 +53,9 @@ final class GuestsInTroubleTest {
       String each =
           "for m in 0 1 2 3; do for w in 0 1 2 3; do (d=m$m/w$m$w; %s) & done; done; wait";
 
-      String said =
-          Shell.run(dir, each.formatted("mkdir $d; dd if=/dev/zero of=$d/f bs=1M count=1000"));
+      // dd prints a message in pieces, which would mix with those of the other writers.
+      String fill = "mkdir $d; echo \"$(dd if=/dev/zero of=$d/f bs=1M count=1000 2>&1)\"";
+      String said = Shell.run(dir, each.formatted(fill));
       Shell.run(
           dir, each.formatted("for i in $(seq 100); do true 2>/dev/null >$d/$i || break; done"));
 
