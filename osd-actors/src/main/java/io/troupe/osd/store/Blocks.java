@@ -302,7 +302,7 @@ record Blocks(ObjectStore store, FileId file) {
 
   private StoreFailure failed(Segment segment, IOException e) {
     String what = "write to " + segment.name() + " failed: " + e.getMessage();
-    Errno errno = Segments.errnoOf(e);
+    Errno errno = StoreFailure.errnoOf(e);
     if (errno == Errno.EIO) {
       store.faults().tell(segment.name(), what);
     }

@@ -1,7 +1,6 @@
 package io.troupe.osd.store;
 
 import io.troupe.actors.carry.CarryingThread;
-import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
 import io.troupe.lsm.Cursor;
 import io.troupe.lsm.Durability;
@@ -363,20 +362,10 @@ final class Lineage {
     ahead = Math.min(2 * ahead, MOST_AHEAD);
     try {
       witness(more);
-    } catch (IOException e) {
-      throw new StoreFailure(Segments.errnoOf(e), "cannot note a new file: " + e.getMessage(), e);
-    } catch (StoreException e) {
-      throw new StoreFailure(errnoOf(e), "cannot note a new file: " + e.getMessage(), e);
+    } catch (IOException | StoreException e) {
+      throw new StoreFailure(
+          StoreFailure.errnoOf(e), "cannot note a new file: " + e.getMessage(), e);
     }
-  }
-
-  /** A busy log is no failure of who opens a file: it asks again. */
-  private static Errno errnoOf(StoreException e) {
-    return switch (e.kind()) {
-      case OVERLOADED -> Errno.EBUSY;
-      case NO_SPACE -> Errno.ENOSPC;
-      case FAILED, CONFLICT, NO_COUNTER, COMPACTED, CLOSED, CORRUPT -> Errno.EIO;
-    };
   }
 
   private void witness(Marks marks) throws IOException {

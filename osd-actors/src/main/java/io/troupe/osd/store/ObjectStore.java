@@ -100,7 +100,14 @@ public final class ObjectStore implements AutoCloseable {
     this.syncer = new Syncer(segments, index, faults, syncing);
     this.blockMaps = new BlockMapCache(sizes.blockMapCacheBytes());
     this.inlining = new Inlining.Budget(sizes.inlineBlocks());
-    OptionalLong stopped = new StopMark(disk).take(); // who fails before leaves it to the next one
+    OptionalLong stopped;
+    try {
+      this.ranking = Ranking.begin(disk, clock);
+      stopped = new StopMark(disk).take(); // last: a failed start leaves the mark to the next one
+    } catch (IOException | RuntimeException e) {
+      segments.close();
+      throw e;
+    }
     if (!lineage.hasJustLost()) {
       stopped.ifPresent(incarnations::resume);
     }
@@ -113,7 +120,6 @@ public final class ObjectStore implements AutoCloseable {
           segments.bytesBelow(losses.segments()),
           losses.all().getLast().loss().cause());
     }
-    this.ranking = Ranking.begin(disk, clock);
     this.counting = new Counting(index, segments, lineage, losses.segments(), background);
     this.small = new SmallContent(index, segments);
     this.sweep = new Sweep(this, background);

@@ -1,5 +1,6 @@
 package io.troupe.osd.store;
 
+import io.troupe.actors.errors.Errno;
 import java.io.IOException;
 import java.time.InstantSource;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -41,7 +42,12 @@ public final class Ranking {
     this.clock = clock;
   }
 
-  /** Of a store that starts. */
+  /**
+   * Of a store that starts. A full or failing disk still serves, without write replay.
+   *
+   * @throws IOException also if a set's log is busy or has lost its master, so that the start is
+   *     tried again instead of serving a whole tenure without replay
+   */
   static Ranking begin(BlockDisk disk, InstantSource clock) throws IOException {
     Starts starts = new Starts(disk);
     long now = clock.instant().getEpochSecond();
@@ -49,6 +55,9 @@ public final class Ranking {
     try {
       return new Ranking(starts.begin(before, now) << COUNT_BITS, true, clock);
     } catch (IOException e) {
+      if (StoreFailure.errnoOf(e) == Errno.EBUSY) {
+        throw e;
+      }
       LOG.warn(
           "objects={} event=start-not-noted effect=\"clients do not write again what this start"
               + " loses\" cause=\"{}\"",

@@ -1,8 +1,6 @@
 package io.troupe.osd.store;
 
-import io.troupe.actors.errors.Errno;
 import io.troupe.actors.replica.ByteRange;
-import io.troupe.lsm.disk.NoSpaceException;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -163,7 +161,8 @@ final class Segments implements AutoCloseable {
       try {
         current = begin();
       } catch (IOException e) {
-        throw new StoreFailure(errnoOf(e), "cannot begin a segment: " + e.getMessage(), e);
+        throw new StoreFailure(
+            StoreFailure.errnoOf(e), "cannot begin a segment: " + e.getMessage(), e);
       }
       if (lineage.isNearEnd(current.id())) { // others wait for this lock
         int id = current.id();
@@ -218,14 +217,6 @@ final class Segments implements AutoCloseable {
     }
   }
 
-  static Errno errnoOf(IOException e) {
-    return switch (e) {
-      case NoSpaceException n -> Errno.ENOSPC;
-      case ServedElsewhereException s -> Errno.EBUSY;
-      default -> Errno.EIO;
-    };
-  }
-
   /**
    * Called behind a write: begins the write-out of the current segment when enough has come
    * together. It is no sync: that would let the file system commit its journal, which further
@@ -265,7 +256,7 @@ final class Segments implements AutoCloseable {
       segments.put(id, s);
       return s;
     } catch (IOException e) {
-      throw new StoreFailure(errnoOf(e), "segment " + id + ": " + e.getMessage(), e);
+      throw new StoreFailure(StoreFailure.errnoOf(e), "segment " + id + ": " + e.getMessage(), e);
     }
   }
 

@@ -1,6 +1,8 @@
 package io.troupe.osd.store;
 
 import io.troupe.actors.errors.Errno;
+import io.troupe.lsm.StoreException;
+import io.troupe.lsm.disk.NoSpaceException;
 
 /** A request that the object store cannot carry out; carries the error of the answer. */
 public final class StoreFailure extends Exception {
@@ -40,5 +42,23 @@ public final class StoreFailure extends Exception {
 
   public String detail() {
     return String.valueOf(getMessage());
+  }
+
+  /**
+   * What a client is told of a failure, however it was wrapped. A busy log or another master is
+   * EBUSY, which clients retry; EIO would make them discard their buffered writes.
+   */
+  static Errno errnoOf(Throwable failure) {
+    return switch (failure) {
+      case NoSpaceException _ -> Errno.ENOSPC;
+      case ServedElsewhereException _ -> Errno.EBUSY;
+      case StoreException e ->
+          switch (e.kind()) {
+            case OVERLOADED -> Errno.EBUSY;
+            case NO_SPACE -> Errno.ENOSPC;
+            case FAILED, CONFLICT, NO_COUNTER, COMPACTED, CLOSED, CORRUPT -> Errno.EIO;
+          };
+      default -> failure.getCause() == null ? Errno.EIO : errnoOf(failure.getCause());
+    };
   }
 }

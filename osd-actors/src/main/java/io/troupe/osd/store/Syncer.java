@@ -249,7 +249,7 @@ final class Syncer {
       segments.of(id).force();
       return null;
     } catch (IOException e) {
-      Errno errno = Segments.errnoOf(e);
+      Errno errno = StoreFailure.errnoOf(e);
       if (errno == Errno.EIO) {
         faults.tell("sync of " + id, "segment " + id + " cannot be synced: " + e.getMessage());
       }

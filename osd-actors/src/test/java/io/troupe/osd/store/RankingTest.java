@@ -1,11 +1,17 @@
 package io.troupe.osd.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.troupe.actors.errors.Errno;
+import io.troupe.lsm.StoreException;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /** Over all starts of a store later writes rank higher. */
 final class RankingTest {
@@ -69,5 +75,22 @@ final class RankingTest {
     assertThat(unnoted.isTold()).isFalse();
     assertThat(between).isGreaterThan(before);
     assertThat(start().next()).isGreaterThan(between);
+  }
+
+  static List<Exception> refusalsOfASetsLog() {
+    return List.of(
+        new ServedElsewhereException("the set"),
+        new StoreException(StoreException.Kind.OVERLOADED, "busy"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("refusalsOfASetsLog")
+  void aStartThatASetsLogRefusesFailsWithEbusyAndIsRetried(Exception refusal) throws IOException {
+    disk.refuseNextNote(refusal);
+
+    assertThatThrownBy(this::start)
+        .isInstanceOfSatisfying(
+            IOException.class, e -> assertThat(StoreFailure.errnoOf(e)).isEqualTo(Errno.EBUSY));
+    assertThat(start().isTold()).isTrue();
   }
 }

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
+import java.util.concurrent.CompletionException;
 
 /**
  * A disk in memory that is as bad as a disk may be. When its power fails, every write that was not
@@ -72,6 +73,7 @@ public final class SimBlockDisk implements BlockDisk {
   private int forces;
   private long faultAt = -1;
   private Fault fault = Fault.NONE;
+  private Optional<IOException> nextNoteRefusal = Optional.empty();
   private boolean dead;
 
   public SimBlockDisk(long seed) {
@@ -82,6 +84,11 @@ public final class SimBlockDisk implements BlockDisk {
   public synchronized void inject(Fault what, int after) {
     fault = what;
     faultAt = operations + after;
+  }
+
+  /** Fails the next write of a note as a set's log does: with the cause wrapped. */
+  synchronized void refuseNextNote(Exception cause) {
+    nextNoteRefusal = Optional.of(new IOException("no note", new CompletionException(cause)));
   }
 
   /** How much it says to have left. */
@@ -242,6 +249,11 @@ public final class SimBlockDisk implements BlockDisk {
 
   @Override
   public synchronized void writeNote(String note, byte[] bytes) throws IOException {
+    Optional<IOException> refusal = nextNoteRefusal;
+    nextNoteRefusal = Optional.empty();
+    if (refusal.isPresent()) {
+      throw refusal.get();
+    }
     Fault f = growth();
     if (f == Fault.NONE || random.nextBoolean()) {
       notes.put(note, bytes.clone());
