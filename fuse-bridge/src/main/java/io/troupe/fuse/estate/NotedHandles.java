@@ -4,6 +4,7 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.gateway.succession.Succession;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -23,6 +24,11 @@ public final class NotedHandles {
   private static final int EPOCH = 4;
   private static final int SIZE = 5;
   private static final int MTIME = 6;
+
+  private static final Comparator<Succession.Written> AGE =
+      Comparator.comparingInt(Succession.Written::truncateEpoch)
+          .thenComparingLong(Succession.Written::sizeBytes)
+          .thenComparing(Succession.Written::mtime);
 
   /**
    * One of them.
@@ -60,6 +66,28 @@ public final class NotedHandles {
       slots.set(slot, SIZE, w.sizeBytes());
       slots.set(slot, EPOCH, w.truncateEpoch() + 1L);
     }
+  }
+
+  /**
+   * Copies how far a handle has written to the other handles of its file. A takeover reports their
+   * size as the file's, so they must not lag behind a handle whose close could not report it.
+   */
+  public synchronized void shareWritten(long handle) {
+    Integer slot = byHandle.get(handle);
+    if (slot == null) {
+      return;
+    }
+    Succession.Inherited closing = handle(slot).file();
+    for (Handle other : all()) {
+      if (other.file().inode() == closing.inode() && isBehind(other.file(), closing)) {
+        written(other.file().handle(), closing::written);
+      }
+    }
+  }
+
+  private static boolean isBehind(Succession.Inherited one, Succession.Inherited other) {
+    return one.written().isPresent()
+        && other.written().filter(w -> AGE.compare(one.written().get(), w) < 0).isPresent();
   }
 
   public synchronized void released(long handle) {

@@ -125,7 +125,15 @@ final class Bequest {
     var unused = fs.locks().closed(inode, handle);
     return fs.release(handle)
         .whenComplete(
-            (released, failure) -> kept.ifPresent(k -> k.estate().handles().released(handle)));
+            (result, failure) ->
+                kept.ifPresent(k -> released(k, handle, result instanceof Result.Ok<Done>)));
+  }
+
+  private static void released(Kept k, long handle, boolean isReported) {
+    if (!isReported) {
+      k.estate().handles().shareWritten(handle);
+    }
+    k.estate().handles().released(handle);
   }
 
   void locked(long inode, Lock lock) {

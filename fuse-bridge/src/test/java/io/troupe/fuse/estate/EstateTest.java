@@ -61,6 +61,28 @@ final class EstateTest {
   }
 
   @Test
+  void anUnreportedSizeOutlivesItsHandleInTheOtherWritersOfTheFile() {
+    Optional<Succession.Written> little =
+        Optional.of(new Succession.Written(0, 100, FileTime.EPOCH));
+    Optional<Succession.Written> much =
+        Optional.of(new Succession.Written(0, 9000, FileTime.EPOCH));
+    first.handles().opened(1, 100, true, 2);
+    first.handles().opened(2, 100, true, 4);
+    first.handles().opened(3, 200, true, 6);
+    first.handles().written(1, () -> little);
+    first.handles().written(3, () -> little);
+    first.handles().written(2, () -> much);
+
+    first.handles().shareWritten(2);
+    first.handles().released(2);
+
+    assertThat(next().handles().all())
+        .extracting(NotedHandles.Handle::file)
+        .containsExactlyInAnyOrder(
+            new Succession.Inherited(1, 100, much), new Succession.Inherited(3, 200, little));
+  }
+
+  @Test
   void hasLocksAsTheyAreSplit() {
     first.locks().locked(100, new Lock(OWNER, 1, true, 0, 99, 42));
     first.locks().locked(200, new Lock(OWNER, 2, false, 0, 9, 42));
