@@ -7,6 +7,7 @@ import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
@@ -32,6 +33,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -90,7 +92,11 @@ public final class Backlogs {
 
   private final Around around;
   private final Map<Integer, Optional<Lane>> lanes = new ConcurrentHashMap<>();
-  private final AtomicBoolean hasConflict = new AtomicBoolean();
+
+  // Batches with conflicts, and how many of them a sync has reported.
+  private final AtomicLong conflicts = new AtomicLong();
+  private final AtomicLong reportedConflicts = new AtomicLong();
+
   private volatile Optional<Deferring> deferring = Optional.empty();
 
   public Backlogs(Around around) {
@@ -278,6 +284,54 @@ public final class Backlogs {
         .orElseGet(() -> CompletableFuture.completedFuture(OK));
   }
 
+  /** See {@link Courier#handOverAndSync}. */
+  public CompletionStage<Result<Boolean>> handOverAndSync(int partition) {
+    return courier(partition)
+        .map(Courier::handOverAndSync)
+        .orElseGet(() -> CompletableFuture.completedFuture(Result.ok(false)));
+  }
+
+  /**
+   * Appends the size report of an fsync to the backlog if that still has the file's create, so that
+   * one synced commit has both. For any other file, the backlog would begin to wait for its OSDs.
+   *
+   * @return empty if the report has still to be sent by itself
+   */
+  public CompletionStage<Result<Optional<Attributes>>> reportDurably(
+      long inode, int truncateEpoch, long sizeBytes, FileTime mtime, boolean clearPrivileges) {
+    PartitionId partition = PartitionId.ofInode(around.volume(), inode);
+    if (!isUnsent(inode)) {
+      return notReported();
+    }
+    long conflictsBefore = conflicts.get();
+    return defer(
+            partition,
+            Kind.REPORT,
+            Memo.NONE,
+            (f, places) -> f.reportSize(inode, truncateEpoch, sizeBytes, mtime, clearPrivileges))
+        .thenCompose(
+            report ->
+                report
+                    .map(r -> syncReport(partition, r.attributes(), conflictsBefore))
+                    .orElseGet(Backlogs::notReported));
+  }
+
+  private CompletionStage<Result<Optional<Attributes>>> syncReport(
+      PartitionId partition, Attributes reported, long conflictsBefore) {
+    return handOverAndSync(partition.number())
+        .thenApply(
+            result ->
+                result.map(
+                    isSynced ->
+                        isSynced && conflicts.get() == conflictsBefore
+                            ? Optional.of(reported)
+                            : Optional.empty()));
+  }
+
+  private static CompletionStage<Result<Optional<Attributes>>> notReported() {
+    return CompletableFuture.completedFuture(Result.ok(Optional.empty()));
+  }
+
   /** The partitions in which something is deferred. */
   public List<Integer> behind() {
     List<Integer> behind = new ArrayList<>(1);
@@ -302,14 +356,16 @@ public final class Backlogs {
 
   /** What a sync comes to: once it tells that something was not carried out as it was answered. */
   public Result<Done> synced(Result<Done> result) {
-    return result instanceof Result.Ok<Done> && hasConflict.getAndSet(false)
+    long count = conflicts.get();
+    return result instanceof Result.Ok<Done>
+            && reportedConflicts.getAndAccumulate(count, Math::max) < count
         ? Result.failed(
             Errno.EIO, "others have changed the same while this mount was cut off; see its log")
         : result;
   }
 
   private Courier courier(BacklogShelf.Entry entry) {
-    return new Courier(around, entry, () -> hasConflict.set(true));
+    return new Courier(around, entry, conflicts::incrementAndGet);
   }
 
   /**

@@ -37,11 +37,26 @@ final class Courier {
 
   private record Waiter(long number, CompletableFuture<Result<Done>> over) {}
 
+  /** Asks that the batch with a certain change be synced. Guarded by the courier's monitor. */
+  private static final class SyncRequest {
+    final long number;
+
+    /** The batch under way has the change, and was sent to be synced. */
+    boolean isSent;
+
+    boolean isSynced;
+
+    SyncRequest(long number) {
+      this.number = number;
+    }
+  }
+
   private final Backlogs.Around around;
   private final PartitionId partition;
   private final BacklogShelf.Entry entry;
   private final Backlog backlog;
   private final List<Waiter> waiters = new ArrayList<>();
+  private final List<SyncRequest> syncRequests = new ArrayList<>();
   private boolean isDue;
   private boolean hasEnded;
   private long unwelcomeUntil;
@@ -159,6 +174,36 @@ final class Courier {
     return over;
   }
 
+  /**
+   * As {@link #handOver}, and has the MRC sync its log with the last batch, which saves the round
+   * trip of a separate sync.
+   *
+   * @return false if a sync is still needed: there was nothing to send, the last change was on its
+   *     way already, or its batch had a conflict
+   */
+  CompletionStage<Result<Boolean>> handOverAndSync() {
+    SyncRequest request;
+    synchronized (this) {
+      request = new SyncRequest(backlog.last());
+      syncRequests.add(request);
+    }
+    return handOver().thenApply(result -> withdraw(request, result));
+  }
+
+  private synchronized Result<Boolean> withdraw(SyncRequest request, Result<Done> handedOver) {
+    syncRequests.remove(request);
+    return handedOver.map(done -> request.isSynced);
+  }
+
+  /** Returns whether a batch that is about to be sent has to be synced. */
+  private synchronized boolean markSyncRequests(Backlog.Batch batch) {
+    for (SyncRequest request : syncRequests) {
+      long index = request.number - batch.first();
+      request.isSent = index >= 0 && index < batch.changes().size();
+    }
+    return syncRequests.stream().anyMatch(request -> request.isSent);
+  }
+
   private Result<Done> closed() {
     return Result.failed(Errno.EIO, "volume " + partition.volume() + " was closed");
   }
@@ -196,8 +241,7 @@ final class Courier {
     long holder = entry.file().holder();
     List<Long> open = List.copyOf(batch.opens().keySet());
     CompletionStage<Result<Taken>> answer =
-        around
-            .mrc()
+        (markSyncRequests(batch) ? around.mrc().syncing() : around.mrc())
             .once(
                 partition,
                 r ->
@@ -224,6 +268,11 @@ final class Courier {
         return;
       }
       over = backlog.answered(upTo);
+      boolean isClean = result instanceof Result.Ok<Taken>(Taken t) && t.conflicts().isEmpty();
+      for (SyncRequest request : syncRequests) {
+        request.isSynced |= request.isSent && isClean && request.number <= upTo;
+        request.isSent = false;
+      }
     }
     around.holder().handedOver(over.subjects());
     over.closed().forEach(around.opens().get()::close);

@@ -311,6 +311,30 @@ public final class Flush {
               known.mtime(),
               known.clearPrivileges());
     }
+    if (!durable
+        || backlogs.isEmpty()
+        || known.setsMark().isPresent()
+        || known.removesMark().isPresent()) {
+      return reportAtMrc(file, known, durable, handsBack);
+    }
+    return backlogs
+        .get()
+        .reportDurably(
+            file.inode(),
+            known.truncateEpoch(),
+            known.sizeBytes(),
+            known.mtime(),
+            known.clearPrivileges())
+        .thenCompose(
+            result ->
+                result instanceof Result.Ok<Optional<Attributes>>(var reported)
+                        && reported.isEmpty()
+                    ? reportAtMrc(file, known, true, handsBack)
+                    : CompletableFuture.completedFuture(result.map(Optional::orElseThrow)));
+  }
+
+  private CompletionStage<Result<Attributes>> reportAtMrc(
+      FileId file, KnownContent.Report known, boolean durable, boolean handsBack) {
     return (durable ? mrc : mrc.about(file.inode()))
         .once(
             file.partition(),

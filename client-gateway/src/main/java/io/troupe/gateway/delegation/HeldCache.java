@@ -13,6 +13,7 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.VolumeCommand;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -169,29 +170,39 @@ final class HeldCache {
         : inode;
   }
 
-  /** See {@link HeldListing#noteOpen}; 0 for a file that is in no listing. */
-  int noteOpen(long file) {
+  /** Notes that a file is being opened; empty unless it is a settled file of a held listing. */
+  Optional<ListedOpen> noteOpen(long file) {
     return held.inode(file)
-        .flatMap(i -> listing(i.listedIn).map(l -> l.noteOpen(i.cookie)))
-        .orElse(0);
+        .flatMap(
+            i ->
+                listing(i.listedIn)
+                    .map(l -> new ListedOpen(i.listedIn, i.cookie, l.noteOpen(i.cookie))))
+        .filter(open -> open.openedInPass() > 0 && isSettledFile(file));
+  }
+
+  /** See {@link HeldListing#beginPass}. */
+  void beginPass(long directory) {
+    listing(directory).ifPresent(HeldListing::beginPass);
   }
 
   /** Whether it is a regular file that is held, and of which the MRC has every change. */
-  boolean isSettledFile(long inode) {
+  private boolean isSettledFile(long inode) {
     return attributes(inode).filter(Attributes::isRegular).isPresent() && !isDeferred(inode);
   }
 
-  /** Settled files that are listed with this one and not opened yet, in the listing's order. */
-  List<Long> unopenedBeside(long file, int most, LongPredicate isWanted) {
-    return held.inode(file).stream()
-        .flatMap(
-            i ->
-                listing(i.listedIn).map(l -> l.unopened(i.cookie)).orElse(List.of()).stream()
-                    .map(name -> entry(i.listedIn, name)))
-        .filter(inode -> inode != file && isWanted.test(inode) && isSettledFile(inode))
-        .distinct()
-        .limit(most)
-        .toList();
+  /** What the current pass over a directory has not opened, in the listing's order. */
+  Unopened unopened(long directory, long afterCookie) {
+    Set<Long> files = new LinkedHashSet<>();
+    List<Long> directories = new ArrayList<>();
+    for (Name name : listing(directory).map(l -> l.unopened(afterCookie)).orElse(List.of())) {
+      long inode = entry(directory, name);
+      if (isSettledFile(inode)) {
+        files.add(inode);
+      } else if (directories.size() < Unopened.MAX_DIRECTORIES && listing(inode).isPresent()) {
+        directories.add(inode);
+      }
+    }
+    return new Unopened(List.copyOf(files), directories);
   }
 
   boolean misses(long inode, Name xattr, boolean isInherited) {

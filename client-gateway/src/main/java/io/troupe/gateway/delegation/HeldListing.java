@@ -166,6 +166,11 @@ final class HeldListing {
     return opened.size();
   }
 
+  /** A program is about to work through the directory again. */
+  void beginPass() {
+    opened.clear();
+  }
+
   /** Some names that the pass has not opened: those after a cookie, then those before it. */
   List<Name> unopened(long cookie) {
     List<Name> found = new ArrayList<>();

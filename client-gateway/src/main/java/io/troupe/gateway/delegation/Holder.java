@@ -29,7 +29,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
-import java.util.function.LongPredicate;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -139,27 +138,26 @@ public final class Holder implements Delegations {
     }
   }
 
-  /**
-   * Notes that a file is being opened.
-   *
-   * @return how many files of its directory have been opened in the current pass over the listing,
-   *     including this one; 0 if the file is in no held listing, or has deferred changes
-   */
-  public int noteOpen(long file) {
+  /** Notes an open; empty if the file is in no held listing, or has deferred changes. */
+  public Optional<ListedOpen> noteOpen(long file) {
     synchronized (cache) {
-      int opened = cache.noteOpen(file);
-      return opened > 0 && cache.isSettledFile(file) && leftNanos(file) > 0 ? opened : 0;
+      return cache.noteOpen(file).filter(open -> leftNanos(file) > 0);
     }
   }
 
   /**
-   * Held regular files of the same listing that the current pass has not opened yet.
-   *
-   * @param isWanted must not block
+   * Notes that a program is about to work through a directory, and has opened none of its files.
    */
-  public List<Long> unopenedBeside(long file, int most, LongPredicate isWanted) {
+  public void beginPass(long directory) {
     synchronized (cache) {
-      return cache.unopenedBeside(file, most, isWanted);
+      cache.beginPass(directory);
+    }
+  }
+
+  /** What the current pass over a directory has not opened, beginning after a position. */
+  public Unopened unopened(long directory, long afterCookie) {
+    synchronized (cache) {
+      return leftNanos(directory) > 0 ? cache.unopened(directory, afterCookie) : Unopened.NOTHING;
     }
   }
 

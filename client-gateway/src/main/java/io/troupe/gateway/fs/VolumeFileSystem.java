@@ -434,7 +434,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<DirectoryPage>> readDirectory(
       long inode, long afterCookie, int maxEntries) {
-    return names.readDirectory(inode, afterCookie, maxEntries);
+    CompletionStage<Result<DirectoryPage>> page =
+        names.readDirectory(inode, afterCookie, maxEntries);
+    return afterCookie > 0 ? page : page.whenComplete((first, failure) -> openAhead.listed(inode));
   }
 
   @Override
@@ -722,7 +724,15 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> fsyncDirectory(long inode) {
-    return mrc.sync(PartitionId.ofInode(volume, inode)).thenApply(backlogs::synced);
+    PartitionId partition = PartitionId.ofInode(volume, inode);
+    return backlogs
+        .handOverAndSync(partition.number())
+        .thenCompose(
+            result ->
+                result.equals(Result.ok(false))
+                    ? mrc.sync(partition)
+                    : CompletableFuture.completedFuture(result.map(isSynced -> Done.DONE)))
+        .thenApply(backlogs::synced);
   }
 
   @Override

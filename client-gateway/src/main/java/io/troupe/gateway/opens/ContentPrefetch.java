@@ -24,8 +24,9 @@ import java.util.function.Supplier;
 
 /**
  * Prefetches the small files that were {@linkplain OpenAhead opened ahead}. The first read of one
- * file of a group fetches all of them, in one batch for each OSD. A program that only opens files,
- * or finds them in the page cache, causes no fetch.
+ * file of a group fetches all of them, in one batch for each OSD, and also the groups of its
+ * subdirectories. A program that only opens files, or finds them in the page cache, causes no
+ * fetch.
  *
  * <p>Prefetched content is served only if the client holds the same attributes of the file before
  * the fetch and at the read, and has not written to it. That is the guarantee of the kernel's page
@@ -53,7 +54,10 @@ public record ContentPrefetch(
     SpareOpen spare = adopted.get();
     if (spare.content().isEmpty()
         && spare.current(holder).filter(ContentPrefetch::isSmall).isPresent()) {
-      fetch(spare.group);
+      fetch(spare.group.files);
+    }
+    for (SpareGroup next : opens.likelyReadAfter(spare.group)) {
+      var unused = next.answered.thenRun(() -> fetch(next.files));
     }
     return spare
         .content()

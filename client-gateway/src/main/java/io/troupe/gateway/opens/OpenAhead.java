@@ -5,6 +5,8 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.delegation.Holder;
+import io.troupe.gateway.delegation.ListedOpen;
+import io.troupe.gateway.delegation.Unopened;
 import io.troupe.gateway.io.Timer;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -16,11 +18,13 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 
 /**
  * Opens files ahead of a program that works through a listed directory, such as {@code grep -r} or
  * {@code cp -r}. One request has the MRC count opens of the next files; their {@code open} calls
- * then need no round trip, and closes are batched in any case.
+ * then need no round trip, and closes are batched in any case. While the guesses are good, the
+ * files of the subdirectories are opened too, so that a recursive walk finds them ready.
  *
  * <p>A spare open is an ordinary counted open. So a file that another client unlinks stays readable
  * here, whenever that happens. Spare opens that no program takes are given back after {@link
@@ -32,6 +36,9 @@ public final class OpenAhead {
 
   /** With {@link ContentPrefetch}'s limit for a file, this bounds prefetched content to 32 MiB. */
   private static final int MAX_SPARES = 512;
+
+  /** A listing belongs to a scan if a program has taken a spare open this recently. */
+  private static final long SCAN_GAP_NANOS = Duration.ofMillis(50).toNanos();
 
   private final Opener opener;
   private final Handles handles;
@@ -46,6 +53,11 @@ public final class OpenAhead {
   /** Spare opens that programs have taken. They may still have prefetched content. */
   private final Map<Long, SpareOpen> byHandle = new HashMap<>();
 
+  /** The newest group of each directory, until it expires. */
+  private final Map<Long, SpareGroup> byDirectory = new HashMap<>();
+
+  private long scansUntilNanos;
+
   /**
    * Starts without spare opens.
    *
@@ -58,60 +70,124 @@ public final class OpenAhead {
     this.holder = holder;
     this.timer = timer;
     this.isSupported = isSupported;
+    this.scansUntilNanos = timer.nanos();
   }
 
   /** Opens a file without truncating it. */
   public CompletionStage<Result<Opener.Opened>> open(long inode) {
-    if (!holder.areTaken() || !isSupported.getAsBoolean()) {
+    if (!isEnabled()) {
       return opener.open(inode, false);
     }
-    List<SpareOpen> group = new ArrayList<>();
-    Optional<SpareOpen> spare = takeOrPlan(inode, group);
-    if (!group.isEmpty()) {
-      request(group);
-    }
+    List<SpareGroup> planned = new ArrayList<>();
+    Optional<SpareOpen> spare = takeOrPlan(inode, planned);
+    planned.forEach(this::request);
     return spare.map(this::adopt).orElseGet(() -> opener.open(inode, false));
   }
 
-  /** Takes the spare open of a file; or fills a new group, of which the file is the first. */
-  private synchronized Optional<SpareOpen> takeOrPlan(long inode, List<SpareOpen> group) {
-    int openedInDirectory = holder.noteOpen(inode);
-    SpareOpen spare = byInode.remove(inode);
-    if (spare != null) {
-      budget.hit();
-      return Optional.of(spare);
+  /** A program has begun to list a directory. During a scan, its files are opened at once. */
+  public void listed(long directory) {
+    if (!isEnabled()) {
+      return;
     }
-    int most =
-        Math.min(
-            budget.miss(openedInDirectory),
-            Math.min(VolumeCommand.OpenFiles.MAX, MAX_SPARES - byInode.size() - byHandle.size())
-                - 1);
-    List<Long> next =
-        most <= 0
-            ? List.of()
-            : holder.unopenedBeside(
-                inode, most, i -> !byInode.containsKey(i) && handles.ofInode(i) == null);
-    if (next.isEmpty()) {
-      return Optional.empty();
+    List<SpareGroup> planned = new ArrayList<>();
+    synchronized (this) {
+      holder.beginPass(directory);
+      if (timer.nanos() - scansUntilNanos < 0) {
+        for (long subdirectory : planAhead(directory, planned)) {
+          holder.beginPass(subdirectory);
+          var unused = planAhead(subdirectory, planned);
+        }
+      }
     }
-    budget.spend(next.size());
-    group.add(new SpareOpen(inode, group));
-    for (long other : next) {
-      group.add(new SpareOpen(other, group));
-      byInode.put(other, group.getLast());
-    }
-    return Optional.of(group.getFirst());
+    planned.forEach(this::request);
   }
 
-  private void request(List<SpareOpen> group) {
+  private boolean isEnabled() {
+    return holder.areTaken() && isSupported.getAsBoolean();
+  }
+
+  /** Takes the spare open of a file; or plans a new group, of which the file is the first. */
+  private synchronized Optional<SpareOpen> takeOrPlan(long inode, List<SpareGroup> planned) {
+    Optional<ListedOpen> listed = holder.noteOpen(inode);
+    Optional<SpareOpen> spare = Optional.ofNullable(byInode.remove(inode));
+    if (spare.isPresent()) {
+      budget.hit();
+      scansUntilNanos = timer.nanos() + SCAN_GAP_NANOS;
+    } else {
+      spare = listed.flatMap(open -> planBeside(inode, open, planned));
+    }
+    if (spare.isPresent() && !spare.get().group.isOpened) {
+      spare.get().group.isOpened = true;
+      spare.get().group.subdirectories.forEach(subdirectory -> planAhead(subdirectory, planned));
+    }
+    return spare;
+  }
+
+  private Optional<SpareOpen> planBeside(long inode, ListedOpen open, List<SpareGroup> planned) {
+    int most =
+        Math.min(
+            budget.miss(open.openedInPass()), Math.min(VolumeCommand.OpenFiles.MAX, room()) - 1);
+    if (most <= 0) {
+      return Optional.empty();
+    }
+    Unopened rest = holder.unopened(open.directory(), open.cookie());
+    List<Long> files = new ArrayList<>(List.of(inode));
+    closed(rest).filter(other -> other != inode).limit(most).forEach(files::add);
+    if (files.size() == 1) {
+      return Optional.empty();
+    }
+    planned.add(enter(new SpareGroup(open.directory(), files, rest.directories()), 1));
+    return Optional.of(planned.getLast().files.getFirst());
+  }
+
+  /**
+   * Plans a group for a directory that has none, and returns its subdirectories. Room for one group
+   * stays free for the directory in which a program is.
+   */
+  private List<Long> planAhead(long directory, List<SpareGroup> planned) {
+    SpareGroup known = byDirectory.get(directory);
+    if (known != null && !known.isOpened) {
+      return known.subdirectories;
+    }
+    int max = VolumeCommand.OpenFiles.MAX;
+    int most = Math.min(budget.surplus(), Math.min(max, room() - max));
+    if (most <= 0) {
+      return List.of();
+    }
+    Unopened rest = holder.unopened(directory, 0);
+    List<Long> files = closed(rest).limit(most).toList();
+    if (!files.isEmpty()) {
+      planned.add(enter(new SpareGroup(directory, files, rest.directories()), 0));
+    }
+    return rest.directories();
+  }
+
+  private int room() {
+    return MAX_SPARES - byInode.size() - byHandle.size();
+  }
+
+  private Stream<Long> closed(Unopened entries) {
+    return entries.files().stream()
+        .filter(file -> !byInode.containsKey(file) && handles.ofInode(file) == null);
+  }
+
+  /** Makes the files of a group spare opens, except for the first few, which are taken already. */
+  private SpareGroup enter(SpareGroup group, int taken) {
+    budget.spend(group.files.size() - taken);
+    group.files.stream().skip(taken).forEach(spare -> byInode.put(spare.inode, spare));
+    byDirectory.put(group.directory, group);
+    return group;
+  }
+
+  private void request(SpareGroup group) {
     var unused =
-        CompletableFuture.completedFuture(group.stream().map(s -> s.inode).toList())
+        CompletableFuture.completedFuture(group.files.stream().map(s -> s.inode).toList())
             .thenCompose(opener::countOpens)
             .exceptionally(e -> Result.failed(Errno.EIO, "cannot ask the MRC: " + e))
             .thenAccept(result -> answered(group, result));
   }
 
-  private void answered(List<SpareOpen> group, Result<List<FileDescription>> result) {
+  private void answered(SpareGroup group, Result<List<FileDescription>> result) {
     Map<Long, FileDescription> files = new HashMap<>();
     if (result instanceof Result.Ok<List<FileDescription>>(var described)) {
       described.forEach(d -> files.put(d.attributes().inode(), d));
@@ -119,10 +195,23 @@ public final class OpenAhead {
       expire(group);
     }
     // The first file comes last: its first read prefetches the files that are described by then.
-    for (SpareOpen spare : group.reversed()) {
+    for (SpareOpen spare : group.files.reversed()) {
       spare.counted.complete(result.map(all -> Optional.ofNullable(files.get(spare.inode))));
     }
+    group.answered.complete(null);
     timer.after(KEPT, () -> expire(group));
+  }
+
+  /** At the first read in a group, returns the groups of its subdirectories; later none. */
+  synchronized List<SpareGroup> likelyReadAfter(SpareGroup group) {
+    if (group.isRead) {
+      return List.of();
+    }
+    group.isRead = true;
+    return group.subdirectories.stream()
+        .flatMap(directory -> Stream.ofNullable(byDirectory.get(directory)))
+        .filter(next -> !next.isOpened)
+        .toList();
   }
 
   private CompletionStage<Result<Opener.Opened>> adopt(SpareOpen spare) {
@@ -159,8 +248,16 @@ public final class OpenAhead {
     List<SpareOpen> all;
     synchronized (this) {
       all = List.copyOf(byInode.values());
+      byDirectory.clear();
     }
     expire(all);
+  }
+
+  private void expire(SpareGroup group) {
+    synchronized (this) {
+      byDirectory.remove(group.directory, group);
+    }
+    expire(group.files);
   }
 
   private void expire(List<SpareOpen> spares) {

@@ -36,6 +36,12 @@ final class OpenAheadBudget {
     return isScan && credit >= MIN_FILES * COST ? credit / COST : 0;
   }
 
+  /** How many files may be opened in directories that no program has entered yet. */
+  int surplus() {
+    int files = (credit - CONFIDENT) / COST;
+    return files >= MIN_FILES ? files : 0;
+  }
+
   void spend(int files) {
     credit -= files * COST;
   }

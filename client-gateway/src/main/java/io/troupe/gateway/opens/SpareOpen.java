@@ -5,7 +5,6 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.gateway.delegation.Holder;
 import java.lang.foreign.MemorySegment;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -15,7 +14,7 @@ final class SpareOpen {
   final long inode;
 
   /** The files that were opened by the same request, including this one. */
-  final List<SpareOpen> group;
+  final SpareGroup group;
 
   /** The MRC's answer; empty if it has not counted the open. */
   final CompletableFuture<Result<Optional<FileDescription>>> counted = new CompletableFuture<>();
@@ -23,7 +22,7 @@ final class SpareOpen {
   private @Nullable CompletableFuture<Optional<MemorySegment>> fetch;
   private boolean isRetired;
 
-  SpareOpen(long inode, List<SpareOpen> group) {
+  SpareOpen(long inode, SpareGroup group) {
     this.inode = inode;
     this.group = group;
   }

@@ -149,6 +149,19 @@ public final class Mrc {
         dependence);
   }
 
+  /** The same, whose changes are answered only when the MRC has synced them. */
+  public Mrc syncing() {
+    return new Mrc(
+        cluster,
+        retry,
+        () -> MetadataDurability.ALWAYS,
+        changes,
+        serving,
+        relaxed,
+        holder,
+        dependence);
+  }
+
   private Mrc with(Dependence other) {
     return new Mrc(cluster, retry, durability, changes, serving, relaxed, holder, other);
   }

@@ -7,6 +7,7 @@ import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
@@ -409,6 +410,84 @@ final class SmallFilesTest {
     assertThat(reader.count(VolumeCommand.OpenFile.class)).isOne();
     assertThat(reader.count(VolumeCommand.OpenFiles.class)).isOne();
     assertThat(reader.frames).isEqualTo(2);
+  }
+
+  /** Nests directories of files below the first one, and has the reader list them all. */
+  private List<Long> nestedDirectories(int count) {
+    List<Long> nested = new ArrayList<>(List.of(directory));
+    while (nested.size() < count) {
+      directory =
+          done(other.fs.makeDirectory(directory, Name.of("sub"), 0755, Caller.ROOT)).inode();
+      nested.add(directory);
+      for (int i = 0; i < FILES; i++) {
+        create(other, "f" + i);
+      }
+    }
+    nested.forEach(this::enter);
+    return nested;
+  }
+
+  /** Lists a directory, and returns its regular files. */
+  private List<Long> enter(long inode) {
+    directory = inode;
+    return list().stream()
+        .map(DirectoryEntry::attributes)
+        .filter(Attributes::isRegular)
+        .map(Attributes::inode)
+        .toList();
+  }
+
+  @Test
+  void aRecursiveScanDoesNotWaitInTheNextDirectory() {
+    List<Long> nested = nestedDirectories(6);
+    nested.subList(0, 5).forEach(inode -> enter(inode).forEach(this::readFile));
+    pass(Duration.ofMillis(10));
+    reader.requests.clear();
+    reader.frames = 0;
+
+    for (long inode : enter(nested.getLast())) {
+      assertThat(readFile(inode)).hasSize(SIZE).containsOnly((byte) inode);
+    }
+
+    assertThat(reader.requests)
+        .doesNotContain(VolumeCommand.OpenFile.class, VolumeCommand.OpenFiles.class);
+    assertThat(reader.frames).isZero();
+  }
+
+  @Test
+  void aWalkThatOnlyListsOpensNothingAfterAScan() {
+    List<Long> nested = nestedDirectories(6);
+    nested.forEach(inode -> enter(inode).forEach(this::readFile));
+    pass(Duration.ofSeconds(3));
+    reader.requests.clear();
+
+    nested.forEach(this::enter);
+
+    assertThat(reader.count(VolumeCommand.OpenFiles.class)).isZero();
+  }
+
+  @Test
+  void anFsyncFlushesTheBacklogAndTheSizeInOneRequest() {
+    reader.fs.keepBacklogsIn(new MemoryShelf(4096), true);
+    reader.fs.keepWritesIn(new MemoryJournals(), true);
+    list();
+    for (int i = 0; i < 20; i++) {
+      create(reader, "first" + i);
+    }
+    pass(Duration.ofMillis(500));
+    OpenedFile file =
+        done(reader.fs.create(directory, Name.of("journal"), 0644, Caller.ROOT, true, false));
+    write(reader, file.handle(), 1);
+    reader.requests.clear();
+
+    done(reader.fs.fsync(file.handle()));
+    done(reader.fs.unlink(directory, Name.of("first19")));
+    done(reader.fs.fsyncDirectory(directory));
+
+    assertThat(reader.count(VolumeCommand.HandOver.class)).isEqualTo(2);
+    assertThat(reader.requests)
+        .doesNotContain(VolumeCommand.Durable.class, VolumeCommand.Sync.class);
+    assertThat(done(other.fs.lookup(directory, Name.of("journal"))).sizeBytes()).isEqualTo(SIZE);
   }
 
   @Test

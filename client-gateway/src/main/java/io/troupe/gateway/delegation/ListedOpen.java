@@ -1,0 +1,9 @@
+package io.troupe.gateway.delegation;
+
+/**
+ * The open of a file that is in a held listing.
+ *
+ * @param cookie the file's position in the listing
+ * @param openedInPass files that the current pass over the directory has opened, including this one
+ */
+public record ListedOpen(long directory, long cookie, int openedInPass) {}
