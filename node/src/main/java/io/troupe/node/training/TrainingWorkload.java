@@ -12,9 +12,11 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Random;
@@ -74,8 +76,13 @@ public final class TrainingWorkload {
   }
 
   private void sourceTree(Path tree) throws IOException {
+    List<Path> directories = new ArrayList<>(List.of(tree));
+    for (int i = 0; i < 30; i++) {
+      Path parent = directories.get(random.nextInt(directories.size()));
+      directories.add(Files.createDirectory(parent.resolve("d" + i)));
+    }
     for (int i = 0; i < 600; i++) {
-      Path file = Files.createDirectories(tree.resolve("d" + i / 20)).resolve("f" + i);
+      Path file = directories.get(random.nextInt(directories.size())).resolve("f" + i);
       try (FileChannel out = FileChannel.open(file, CREATE, WRITE)) {
         for (int parts = 1 + random.nextInt(i % 50 == 0 ? 20 : 3); parts > 0; parts--) {
           out.write(bytes(1 + random.nextInt(10_000)));
@@ -89,9 +96,34 @@ public final class TrainingWorkload {
         Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
       }
     }
-    for (Path file : walk(tree).stream().filter(Files::isRegularFile).toList()) {
-      var unused = Files.readAllBytes(file);
+    Path copy = root.resolve("copy");
+    scan(tree, file -> copy(file, copy.resolve(tree.relativize(file))));
+    scan(copy, Files::readAllBytes);
+    scan(tree, Files::readAllBytes);
+  }
+
+  private interface FileAction {
+    void run(Path file) throws IOException;
+  }
+
+  /** Opens each file between the listings of the walk, as {@code grep -r} and {@code cp -r} do. */
+  private static void scan(Path directory, FileAction action) throws IOException {
+    List<Path> entries;
+    try (Stream<Path> listing = Files.list(directory)) {
+      entries = listing.toList();
     }
+    for (Path entry : entries) {
+      if (Files.isDirectory(entry)) {
+        scan(entry, action);
+      } else {
+        action.run(entry);
+      }
+    }
+  }
+
+  private static void copy(Path from, Path to) throws IOException {
+    Files.createDirectories(to.getParent());
+    Files.copy(from, to, StandardCopyOption.COPY_ATTRIBUTES);
   }
 
   private void largeFile(Path file) throws IOException {
