@@ -86,6 +86,21 @@
       <properties>
         <skipTests>false</skipTests>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <configuration>
+              <!-- The startup cache that the system tests have left. -->
+              <systemPropertyVariables>
+                <troupe.bench.jar>${project.basedir}/../node/target/troupe-node-${project.version}-all.jar</troupe.bench.jar>
+                <troupe.bench.cache>${project.basedir}/../node/target/troupe-node-${project.version}-all.jar.test-aot</troupe.bench.cache>
+              </systemPropertyVariables>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
   </profiles>
 </project>

@@ -74,8 +74,6 @@
       <id>long</id>
       <properties>
         <skipTests>false</skipTests>
-        <!-- With more of these clusters on two cores, nodes lose their leases. -->
-        <test.classes.at.once>2</test.classes.at.once>
       </properties>
     </profile>
   </profiles>

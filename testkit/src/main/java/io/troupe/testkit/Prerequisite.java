@@ -39,9 +39,13 @@ public enum Prerequisite {
     this.check = check;
   }
 
+  public boolean isMet() {
+    return check.getAsBoolean();
+  }
+
   /** The given prerequisites that this machine lacks. */
   static List<Prerequisite> missing(Prerequisite... needed) {
-    return Arrays.stream(needed).filter(p -> !p.check.getAsBoolean()).toList();
+    return Arrays.stream(needed).filter(p -> !p.isMet()).toList();
   }
 
   /** The steps that provide these prerequisites, as one phrase. */

@@ -28,11 +28,16 @@ final class Program {
   /** Without the compiler that pays off after minutes only. */
   private static final String SHORT_LIVED = "-XX:TieredStopAtLevel=1";
 
+  // Tests run from classes, and name the node's jar and its cache by these.
+  private static final String JAR_PROPERTY = "troupe.bench.jar";
+  private static final String CACHE_PROPERTY = "troupe.bench.cache";
+
   private Program() {}
 
   /** All but the verb and what follows it. */
   static List<String> words(boolean isShortLived) {
-    List<String> words = words(System.getProperty("java.class.path"));
+    List<String> words =
+        words(System.getProperty(JAR_PROPERTY, System.getProperty("java.class.path")));
     if (isShortLived) {
       words.add(1, SHORT_LIVED);
     }
@@ -73,7 +78,8 @@ final class Program {
 
   private static Path cacheOf(Path jar) {
     String build = System.getProperty("java.runtime.version");
-    return Path.of(jar.toString().replaceFirst("\\.jar$", "") + "-jdk-" + build + ".aot");
+    String trained = jar.toString().replaceFirst("\\.jar$", "") + "-jdk-" + build + ".aot";
+    return Path.of(System.getProperty(CACHE_PROPERTY, trained));
   }
 
   /** The JVM does not see that a jar was built anew, and would run what the earlier one had. */

@@ -4,6 +4,8 @@ import io.troupe.bench.cluster.Cluster;
 import io.troupe.bench.report.Scratch;
 import io.troupe.bench.report.WrongResult;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -14,6 +16,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -137,10 +140,27 @@ public final class FaultsBench implements Callable<Integer> {
     if (right && !keep) {
       Scratch.delete(place);
     } else {
+      printLosses(place);
       System.out.println("data and logs of the nodes are in " + place);
     }
     System.out.println(right ? "nothing failed, was lost or done twice" : "not all went well");
     return right ? 0 : 1;
+  }
+
+  /**
+   * Prints the first errors and warnings about files in each log, which name the cause of an EIO.
+   */
+  private static void printLosses(Path place) throws IOException {
+    try (DirectoryStream<Path> logs = Files.newDirectoryStream(place, "*.log")) {
+      for (Path log : logs) {
+        try (Stream<String> lines = Files.lines(log, StandardCharsets.ISO_8859_1)) {
+          lines
+              .filter(line -> line.matches(".* (ERROR .*|WARN .*(file=|replica=|event=gave-up).*)"))
+              .limit(20)
+              .forEach(line -> System.out.println(log.getFileName() + ": " + line));
+        }
+      }
+    }
   }
 
   /** False where a call has failed. */

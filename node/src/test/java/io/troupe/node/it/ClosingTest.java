@@ -39,7 +39,7 @@ final class ClosingTest {
           new ProcessBuilder(
                   "sh",
                   "-ec",
-                  "i=0; until [ -e ../stop ]; do i=$((i+1)); seq $i 20000 >f$i; sync f$i; seq $i 20000 | cmp - f$i; echo $i >../done; sleep 0.1; done"
+                  "i=0; until [ -e ../stop ]; do i=$((i+1)); seq $i 20000 >f$i; sync f$i; seq $i 20000 | cmp - f$i; echo $i >../done; sleep 0.3; done"
                       .replace("../", dir + "/"))
               .directory(mount.toFile())
               .redirectErrorStream(true)

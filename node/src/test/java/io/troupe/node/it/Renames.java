@@ -29,6 +29,7 @@ final class Renames {
   private final Supplier<String> outputs;
   private final Set<String> there = new TreeSet<>();
   private final AtomicInteger done = new AtomicInteger();
+  private final Pace pace = new Pace();
   private volatile boolean ends;
   private long longestNanos;
   private final CompletableFuture<Void> end;
@@ -62,6 +63,7 @@ final class Renames {
         }
         longestNanos = Math.max(longestNanos, System.nanoTime() - begun);
         done.incrementAndGet();
+        pace.step();
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -71,8 +73,12 @@ final class Renames {
   void await(int more) {
     int target = done.get() + more;
     try {
-      Eventually.holds(
-          more + " rounds", limit, () -> done.get() >= target || end.isCompletedExceptionally());
+      pace.atFullSpeed(
+          () ->
+              Eventually.holds(
+                  more + " rounds",
+                  limit,
+                  () -> done.get() >= target || end.isCompletedExceptionally()));
     } catch (AssertionError e) {
       throw new AssertionError(outputs.get(), e);
     }

@@ -34,6 +34,7 @@ final class SyncedWrites {
   private final Random random = new Random(7);
   private final AtomicInteger writes = new AtomicInteger();
   private final List<String> failures = new CopyOnWriteArrayList<>();
+  private final Pace pace = new Pace();
   private final Thread thread;
   private volatile boolean stops;
 
@@ -63,6 +64,7 @@ final class SyncedWrites {
       write(slot, bytes);
       synced[slot] = bytes;
       writes.incrementAndGet();
+      pace.step();
     }
   }
 
@@ -97,7 +99,10 @@ final class SyncedWrites {
 
   void await(int more) {
     int from = writes.get();
-    Eventually.holds(more + " writes", LIMIT, () -> writes.get() >= from + more || hasEnded());
+    pace.atFullSpeed(
+        () ->
+            Eventually.holds(
+                more + " writes", LIMIT, () -> writes.get() >= from + more || hasEnded()));
     assertThat(hasEnded()).as("the application ended").isFalse();
   }
 

@@ -34,7 +34,7 @@ final class TroupeProcess implements AutoCloseable {
   private static final long TRAINING_SECONDS = 300;
   private static final Duration OUTPUT_LIMIT = Duration.ofSeconds(5);
   private static final String LOCAL_NODES = "-Dtroupe.tls.local-nodes=";
-  private static final String JAR = System.getProperty("troupe.test.jar", "");
+  static final String JAR = System.getProperty("troupe.test.jar", "");
 
   private final Process process;
   private final List<String> output = new ArrayList<>();
@@ -125,43 +125,21 @@ final class TroupeProcess implements AutoCloseable {
     return LOCAL_NODES + dir.resolve("local-nodes");
   }
 
-  /**
-   * What the JVM keeps of one start, made once for a jar: each later one takes half of the time.
-   */
-  static final class TrainedJvm {
-    static final Path CACHE = cache();
-    static final String OPTION = "-XX:AOTCache=" + CACHE;
+  /** Starts a process that writes a startup cache when {@link #finishCache} stops it. */
+  static TroupeProcess startForCache(Path cache, String readyMark, List<String> args)
+      throws IOException {
+    return run(readyMark, command(List.of("-XX:AOTCacheOutput=" + cache), JAR, args));
+  }
 
-    private TrainedJvm() {}
+  /** Starts a process of the jar without a startup cache. */
+  static TroupeProcess startUncached(String readyMark, List<String> args) throws IOException {
+    return run(readyMark, command(List.of(), JAR, args));
+  }
 
-    private static Path cache() {
-      Path cache = Path.of(JAR + ".test-aot");
-      try {
-        if (Files.notExists(cache)
-            || Files.getLastModifiedTime(cache).compareTo(Files.getLastModifiedTime(Path.of(JAR)))
-                < 0) {
-          train(cache);
-        }
-        return cache;
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
-
-    private static void train(Path cache) throws IOException {
-      Path data = Files.createTempDirectory("trained");
-      List<String> node = List.of("node", "--roles", "dir,mrc,osd,gateway", "--port", "0");
-      List<String> args = new ArrayList<>(node);
-      args.addAll(List.of("--data", data.toString()));
-      try (TroupeProcess p =
-          run("is running", command(List.of("-XX:AOTCacheOutput=" + cache), JAR, args))) {
-        // Not Process.destroy: it closes the output, and with that ends the child that writes the
-        // cache.
-        p.process.toHandle().destroy();
-        p.await(TRAINING_SECONDS);
-      }
-      Shell.run(data, "rm -r \"$PWD\"");
-    }
+  void finishCache() {
+    // Not Process.destroy: it closes the output, and so ends the child that writes the cache.
+    process.toHandle().destroy();
+    await(TRAINING_SECONDS);
   }
 
   /** The same, by words that start what is installed somewhere. */

@@ -11,6 +11,6 @@ final class TroupeProcessTest {
   void laterProcessesStartWithWhatTheFirstHasLeft() {
     assumeFalse(System.getProperty("troupe.test.jar", "").isEmpty(), "classes have no cache");
 
-    assertThat(TroupeProcess.TrainedJvm.CACHE).exists();
+    assertThat(TrainedJvm.CACHE).exists();
   }
 }

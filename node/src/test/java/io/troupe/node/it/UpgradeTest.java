@@ -102,6 +102,7 @@ final class UpgradeTest {
     private final TroupeVolume volume;
     private final AtomicInteger done = new AtomicInteger();
     private final CompletableFuture<Void> end;
+    private final Pace pace = new Pace();
     private volatile boolean ends;
 
     Application(TroupeVolume volume) {
@@ -112,6 +113,7 @@ final class UpgradeTest {
                 while (!ends) {
                   write(done.get());
                   read(done.getAndIncrement() / 2);
+                  pace.step();
                 }
               },
               task -> Thread.ofPlatform().daemon().name("application").start(task));
@@ -138,7 +140,8 @@ final class UpgradeTest {
 
     void await(int more) {
       int target = done.get() + more;
-      Eventually.holds("work", LIMIT, () -> done.get() >= target || end.isDone());
+      pace.atFullSpeed(
+          () -> Eventually.holds("work", LIMIT, () -> done.get() >= target || end.isDone()));
       assertThat(end).isNotCompletedExceptionally();
     }
 
