@@ -75,6 +75,9 @@ public final class Entities {
   /** The members of a partition answer within some milliseconds who serves it. */
   private static final Duration SOON = Duration.ofMillis(20);
 
+  /** How often a request looks for the master of a set before it goes to any member. */
+  private static final int SET_LOOKUPS = 5;
+
   private final Map<EntityTypeKey<?>, ActorRef<?>> regions = new ConcurrentHashMap<>();
 
   private final ActorSystem<?> system;
@@ -388,9 +391,26 @@ public final class Entities {
         .orElseGet(() -> away("the MRC of file " + file));
   }
 
-  /** Asks a Replica. */
+  /** Asks a Replica. If the master of its set is not known, waits briefly to find it. */
   public <R> CompletionStage<R> ask(
       OsdId osd, FileId file, Function<ActorRef<R>, ReplicaCommand> command, Duration limit) {
+    return ask(osd, file, command, limit, SET_LOOKUPS);
+  }
+
+  /**
+   * The master of an idle set is forgotten within seconds, and a look-up finds it again. Without
+   * the wait, a caller that retries rarely would reach the same wrong member every time.
+   */
+  private <R> CompletionStage<R> ask(
+      OsdId osd,
+      FileId file,
+      Function<ActorRef<R>, ReplicaCommand> command,
+      Duration limit,
+      int lookups) {
+    if (nodeOf(osd).isEmpty() && lookups > 0 && limit.compareTo(LOOK_AGAIN.multipliedBy(2)) > 0) {
+      return later(SOON)
+          .thenCompose(waited -> ask(osd, file, command, limit.minus(SOON), lookups - 1));
+    }
     return nodeOrMember(osd)
         .<CompletionStage<R>>flatMap(
             node ->
