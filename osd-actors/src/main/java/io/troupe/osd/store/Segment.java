@@ -56,7 +56,11 @@ final class Segment implements AutoCloseable {
   }
 
   boolean isDead() {
-    return full && counted && live.get() == 0;
+    return isDeadWithout(0);
+  }
+
+  boolean isDeadWithout(long blocks) {
+    return full && counted && live.get() == blocks;
   }
 
   /** A sync of it failed: it takes nothing any more, and no later sync of it succeeds. */

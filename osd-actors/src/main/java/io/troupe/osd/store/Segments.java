@@ -53,6 +53,11 @@ final class Segments implements AutoCloseable {
    */
   private static final int SCATTERED_TOGETHER = 4;
 
+  /**
+   * While a large file is cleared, so many segments' worth of blocks may wait for its next steps.
+   */
+  private static final int CLEARED_TOGETHER = 2;
+
   /** So few holes are punched without waiting for a pause. */
   private static final int FEW_RUNS = 256;
 
@@ -73,9 +78,13 @@ final class Segments implements AutoCloseable {
   private final Object collecting = new Object();
 
   /** Freed, and not given back yet; under the lock above. */
-  private Runs collected = new Runs();
+  private final FreedBlocks collected = new FreedBlocks();
 
   private boolean hasCollectedLately;
+
+  /** A large file is being cleared, and more of its blocks follow. */
+  private boolean isClearing;
+
   private volatile boolean hasAmpleSpace;
 
   /** The index refers to them, and they are not here: others may have them. */
@@ -267,14 +276,51 @@ final class Segments implements AutoCloseable {
     }
     Runs together;
     synchronized (collecting) {
-      collected.addAll(blocks);
+      collected.add(blocks);
       hasCollectedLately = true;
-      int part = mayWait() ? SCATTERED_TOGETHER : FREED_TOGETHER;
-      if (collected.blocks() < blocksPerSegment / part) {
-        return;
-      }
-      together = collected;
-      collected = new Runs();
+      together = takeDue();
+    }
+    giveBackSoon(together);
+  }
+
+  /**
+   * Frees what one step of a truncate or delete has cleared. Until the last step the blocks wait
+   * for the rest of their segments: deleting a segment is much cheaper than punching it piece by
+   * piece.
+   */
+  void freeCleared(Runs blocks, boolean isLastStep) {
+    Runs together;
+    synchronized (collecting) {
+      isClearing = !isLastStep;
+      collected.add(blocks);
+      hasCollectedLately |= !blocks.isEmpty();
+      together = takeDue();
+    }
+    giveBackSoon(together);
+  }
+
+  private Runs takeDue() {
+    if (collected.blocks() >= mostCollected()) {
+      return collected.take(id -> true);
+    }
+    return isClearing ? collected.take(this::isAllFreed) : new Runs();
+  }
+
+  private long mostCollected() {
+    if (hasAmpleSpace && isClearing) {
+      return (long) blocksPerSegment * CLEARED_TOGETHER;
+    }
+    return blocksPerSegment / (mayWait() ? SCATTERED_TOGETHER : FREED_TOGETHER);
+  }
+
+  private boolean isAllFreed(int id) {
+    Segment s = segments.get(id);
+    return s != null && s.isDeadWithout(collected.blocksOf(id));
+  }
+
+  private void giveBackSoon(Runs together) {
+    if (together.isEmpty()) {
+      return;
     }
     if (freed.addAndGet(together.size()) > MOST_FREED) {
       giveBack(together);
@@ -284,7 +330,7 @@ final class Segments implements AutoCloseable {
   }
 
   private boolean mayWait() {
-    return hasAmpleSpace && collected.blocks() < (long) SMALL_BLOCKS * collected.size();
+    return hasAmpleSpace && collected.blocks() < (long) SMALL_BLOCKS * collected.runs();
   }
 
   private void checkSpace() {
@@ -300,13 +346,13 @@ final class Segments implements AutoCloseable {
     checkSpace();
     Runs rest;
     synchronized (collecting) {
-      boolean isBusy = hasCollectedLately && collected.size() > FEW_RUNS;
+      isClearing &= hasCollectedLately; // its entity may have stopped
+      boolean isBusy = hasCollectedLately && collected.runs() > FEW_RUNS;
       hasCollectedLately = false;
-      if (isBusy && mayWait()) {
+      if ((isBusy && mayWait()) || (isClearing && hasAmpleSpace)) {
         return;
       }
-      rest = collected;
-      collected = new Runs();
+      rest = collected.take(id -> true);
     }
     if (!rest.isEmpty()) {
       freed.addAndGet(rest.size());

@@ -20,6 +20,7 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Many files are deleted at once, without entities. */
@@ -54,8 +55,12 @@ final class DeletionsTest {
     f.leave();
   }
 
-  private <T> T done(CompletionStage<T> stage) {
+  private void settle() {
     while (store.runSync() || store.commit() || store.runBackground()) {}
+  }
+
+  private <T> T done(CompletionStage<T> stage) {
+    settle();
     CompletableFuture<T> future = stage.toCompletableFuture();
     assertThat(future).isCompleted();
     return future.join();
@@ -82,6 +87,33 @@ final class DeletionsTest {
       assertThat(isDeleted(file)).isTrue();
     }
     assertThat(done(store.delete(FILES))).as("asked again").isEqualTo(FILES);
+  }
+
+  /** The file fills most of the first segment and all of the second, and is cleared in 61 steps. */
+  @ParameterizedTest
+  @CsvSource({"8, 3", "1, 61"})
+  void aLargeFileIsFreedByWholeSegmentsWhileTheDiskHasAmpleSpace(long freeGib, int mostPunches)
+      throws StoreFailure {
+    store.setFreeBytes(freeGib << 30);
+    store.hold(false); // the periodic check, which notices the free space, waits for a commit
+    var unused = store.toBeCleared();
+    settle();
+    store.hold(true);
+    write(FIRST, 120);
+    settle();
+    int before = store.punches();
+
+    FileObjects large = store.open(FIRST);
+    done(large.delete());
+    large.committed();
+    while (large.isToBeCleared()) {
+      done(large.clear());
+      large.committed();
+    }
+    settle();
+
+    assertThat(store.punches() - before).isBetween(mostPunches / 2, mostPunches);
+    assertThat(store.allocatedBlocks()).isEqualTo(OTHERS.size());
   }
 
   @Test

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * A disk in memory that is as bad as a disk may be. When its power fails, every write that was not
@@ -55,6 +56,7 @@ public final class SimBlockDisk implements BlockDisk {
     }
   }
 
+  private final AtomicInteger punches = new AtomicInteger();
   private final Random random;
   private TreeMap<Integer, Content> files = new TreeMap<>();
   private final Map<String, byte[]> notes = new HashMap<>();
@@ -110,6 +112,11 @@ public final class SimBlockDisk implements BlockDisk {
 
   synchronized void losePower() {
     dead = true;
+  }
+
+  /** The number of holes that were punched so far. */
+  public int punches() {
+    return punches.get();
   }
 
   public synchronized long allocatedBlocks() {
@@ -393,6 +400,7 @@ public final class SimBlockDisk implements BlockDisk {
 
     @Override
     public void punch(long offset, long length) throws IOException {
+      punches.incrementAndGet();
       synchronized (SimBlockDisk.this) {
         fail(operation());
         int end = (int) Math.min(offset + length, content.current.length);

@@ -356,6 +356,10 @@ public final class SimStore {
     return records.hasNoStrayInlineBlocks();
   }
 
+  public int punches() {
+    return disk.punches();
+  }
+
   public long allocatedBlocks() {
     return disk.allocatedBlocks();
   }
