@@ -79,6 +79,7 @@
     <jvm.flags>--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow --enable-native-access=ALL-UNNAMED</jvm.flags>
     <!-- Tests are short: the second compiler takes more than it gives. -->
     <test.jit>-XX:TieredStopAtLevel=1</test.jit>
+    <test.heap>1g</test.heap>
     <test.classes.at.once>4</test.classes.at.once>
     <!-- The profiles long and full change these. -->
     <test.tags>!long</test.tags>
@@ -486,7 +487,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.5.4</version>
           <configuration>
-            <argLine>${jvm.flags} ${test.jit} -Xmx1g -XX:+UseSerialGC</argLine>
+            <argLine>${jvm.flags} ${test.jit} -Xmx${test.heap} -XX:+UseSerialGC</argLine>
             <groups>${test.tags}</groups>
             <trimStackTrace>false</trimStackTrace>
             <!-- Against what hangs for ever: a busy machine takes three times as long as another one. -->

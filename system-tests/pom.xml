@@ -14,6 +14,8 @@
   <description>Runs node's tests with real processes and mounts: beside other modules, since they wait most of the time</description>
 
   <properties>
+    <!-- Many of the nodes run in this JVM. -->
+    <test.heap>4g</test.heap>
     <test.classes.at.once>3</test.classes.at.once>
   </properties>
 

@@ -62,7 +62,10 @@ public final class ObjectStreamClient implements AutoCloseable {
     return start(settings, false);
   }
 
-  /** By streams to OSDs of other processes, while those of this one are called directly. */
+  /**
+   * Calls an OSD directly if it runs in this process and has the same stream directory, as the OSD
+   * of the caller's own node does. All others are reached by streams.
+   */
   public static ObjectStreamClient startBesideServers(StreamSettings settings) {
     return start(settings, true);
   }
@@ -141,6 +144,7 @@ public final class ObjectStreamClient implements AutoCloseable {
     Optional<ObjectStreamServer> here =
         direct && osd.hostId().equals(hostId)
             ? ObjectStreamServer.ofThisProcess(osd)
+                .filter(server -> server.settings().directory().equals(settings.directory()))
             : Optional.empty();
     CompletableFuture<Route> routing = new CompletableFuture<>();
     OsdLink c =

@@ -10,9 +10,11 @@ import io.troupe.actors.id.VolumeId;
 import io.troupe.testkit.Eventually;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletionStage;
@@ -22,6 +24,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** A client beside the server: by calls, with what holds for streams. */
 @Timeout(30)
@@ -105,6 +108,21 @@ final class InProcessTest {
     assertThat(t.bytes()).containsExactly(1, 2, 3);
     t.ok();
     assertThat(get(written)).isEqualTo(Result.ok(new Transfer(3, INCARNATION)));
+  }
+
+  @Test
+  void aClientWithAnotherStreamDirectoryUsesAStream(@TempDir Path other) throws Exception {
+    StreamSettings elsewhere = TestSettings.of("directory = \"" + other + "\"");
+    try (ObjectStreamClient neighbour = ObjectStreamClient.startBesideServers(elsewhere)) {
+      ObjectRequest one = new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 1, 0, 1, 0, 1);
+      CompletionStage<Result<Transfer>> written =
+          neighbour.transfer(server.endpoint(), one, bytes(1));
+
+      Taken t = Objects.requireNonNull(taken.poll(60, TimeUnit.SECONDS));
+      assertThat(t.thread()).isNotSameAs(Thread.currentThread());
+      t.ok();
+      assertThat(get(written)).isInstanceOf(Result.Ok.class);
+    }
   }
 
   /** See {@link Transfer}. */

@@ -37,6 +37,7 @@ final class Explanation {
               case ExecutionException f -> behind(f);
               case CompletionException f -> behind(f);
               case ConfigException f -> f.getMessage();
+              case InterruptedException _ -> "interrupted";
               case IllegalStateException f -> with(f);
               case IllegalArgumentException f -> with(f);
               default -> null;

@@ -1,5 +1,8 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.OWN_PROCESS;
+import static io.troupe.node.it.NodeHost.TEST_JVM;
+
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.security.KeyFile;
@@ -13,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Nodes that are processes and have keys, and verbs of their operator. Close ends them. */
+/** Nodes that have keys, and the subcommands of their operator. Close ends them. */
 final class ClosedCluster implements AutoCloseable {
   private final Path dir;
   private final String head = "127.0.0.1:" + FreePort.find();
@@ -31,31 +34,35 @@ final class ClosedCluster implements AutoCloseable {
 
   /** Starts anything as the operator, and returns when it has said that. */
   TroupeProcess start(String mark, String words) throws IOException {
-    return startAs("operator", mark, words);
+    return startAs(OWN_PROCESS, "operator", mark, words);
   }
 
   /** As somebody who has no node. */
   TroupeProcess stranger(String mark, String words) throws IOException {
-    return startAs("stranger", mark, words);
+    return startAs(OWN_PROCESS, "stranger", mark, words);
   }
 
-  private TroupeProcess startAs(String user, String mark, String words) throws IOException {
+  private TroupeProcess startAs(NodeHost host, String user, String mark, String words)
+      throws IOException {
     List<String> args = new ArrayList<>(List.of(words.strip().split(" +", -1)));
     args.add("-Dtroupe.tls.local-nodes=" + dir.resolve(user));
-    TroupeProcess p = TroupeProcess.start(mark, args);
+    TroupeProcess p = host.start(mark, args);
     running.add(p);
     return p;
   }
 
-  TroupeProcess startHead(String mark, String more) throws IOException {
-    return start(
+  TroupeProcess startHead(NodeHost host, String mark, String more) throws IOException {
+    return startAs(
+        host,
+        "operator",
         mark,
         "node --roles dir,mrc --data %s --port %s %s"
             .formatted(dir.resolve("head"), head.split(":", -1)[1], more));
   }
 
   TroupeProcess node(String name, String more) throws IOException {
-    return start("is running", "node --data %s %s".formatted(dir.resolve(name), more));
+    return startAs(
+        TEST_JVM, "operator", "is running", "node --data %s %s".formatted(dir.resolve(name), more));
   }
 
   /** The line of a verb that has the mark. */
@@ -88,6 +95,6 @@ final class ClosedCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    running.forEach(TroupeProcess::close);
+    TroupeProcess.closeAll(running);
   }
 }

@@ -1,5 +1,7 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.OWN_PROCESS;
+import static io.troupe.node.it.NodeHost.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -60,7 +62,7 @@ final class ClosedClusterTest {
   @Test
   void letsInWhoWasInvitedUntilThatIsWithdrawn() throws IOException {
     try (ClosedCluster cluster = new ClosedCluster(dir)) {
-      TroupeProcess head = cluster.startHead("is running", TLS);
+      TroupeProcess head = cluster.startHead(TEST_JVM, "is running", TLS);
       String token = cluster.invite("osd");
       assertThat(cluster.node("osd", "--port 0 --join " + token).readyLine()).contains("roles osd");
       cluster.verb("volume home", "mkvol home");
@@ -93,11 +95,11 @@ final class ClosedClusterTest {
   @LongTest
   void saysOnBothSidesWhyItRefuses() throws IOException {
     try (ClosedCluster cluster = new ClosedCluster(dir)) {
-      TroupeProcess head = cluster.startHead("is running", TLS);
+      TroupeProcess head = cluster.startHead(OWN_PROCESS, "is running", TLS);
       Path withdrawn = cluster.createClient("gone");
       cluster.verb("is withdrawn", "key withdraw gone");
       head.kill();
-      head = cluster.startHead("is running", ""); // closed by its key alone
+      head = cluster.startHead(TEST_JVM, "is running", ""); // closed by its key alone
       Authority authority = new Authority(new KeyFile(dir.resolve("head/authority.pem")).read());
       Path old = dir.resolve("old.pem");
       new KeyFile(old)
@@ -141,7 +143,7 @@ final class ClosedClusterTest {
   void keysRenewThemselvesAlsoWithoutTheFirstNode() throws Exception {
     String all = " -Dtroupe.directory.replicas=3 -Dtroupe.tls.lifetime=60s";
     try (ClosedCluster cluster = new ClosedCluster(dir)) {
-      TroupeProcess head = cluster.startHead("event=office-open", TLS + all);
+      TroupeProcess head = cluster.startHead(OWN_PROCESS, "event=office-open", TLS + all);
       cluster.start(
           "event=office-open",
           "node --port 0 --data %s --join %s %s"

@@ -1,5 +1,6 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.Eventually;
@@ -27,7 +28,7 @@ final class ClosingTest {
     Path settings = Files.writeString(dir.resolve("mount.conf"), "");
     String osdPort = "--roles osd --port " + FreePort.find();
     try (ClosedCluster cluster = new ClosedCluster(dir)) {
-      TroupeProcess head = cluster.startHead("is running", "-Dtroupe.security=none");
+      TroupeProcess head = cluster.startHead(TEST_JVM, "is running", "-Dtroupe.security=none");
       String osdIs = osdPort + " --seed " + cluster.head();
       TroupeProcess osd = cluster.node("osd", osdIs);
       cluster.verb("volume home", "mkvol home");
@@ -49,7 +50,7 @@ final class ClosingTest {
         for (String mode : List.of("accept", "prefer", "tls")) {
           String is = " -Dtroupe.security=" + mode;
           head.terminate();
-          head = cluster.startHead("is running", is);
+          head = cluster.startHead(TEST_JVM, "is running", is);
           goesOn(writer);
           String token = mode.equals("accept") ? " --join " + cluster.invite("osd") : "";
           osd.terminate();

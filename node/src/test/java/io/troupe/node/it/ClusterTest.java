@@ -1,5 +1,7 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.OWN_PROCESS;
+import static io.troupe.node.it.NodeHost.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.Eventually;
@@ -35,17 +37,17 @@ final class ClusterTest {
 
   @AfterEach
   void stopAll() {
-    running.forEach(TroupeProcess::close);
+    TroupeProcess.closeAll(running);
     TroupeProcess.detach(mount);
   }
 
-  private TroupeProcess node(String name, String roles, int port, String... more)
+  private TroupeProcess node(NodeHost host, String name, String roles, int port, String... more)
       throws IOException {
     List<String> args =
         new ArrayList<>(List.of("node", "--roles", roles, "--data", dir.resolve(name).toString()));
     args.addAll(List.of("--port", Integer.toString(port)));
     args.addAll(List.of(more));
-    TroupeProcess p = TroupeProcess.start("is running", args);
+    TroupeProcess p = host.start("is running", args);
     running.add(p);
     return p;
   }
@@ -55,10 +57,10 @@ final class ClusterTest {
   void survivesTheDeathOfEachProcess() throws IOException {
     int port = FreePort.find();
     String seed = "127.0.0.1:" + port;
-    TroupeProcess head = node("head", "dir,mrc", port);
-    TroupeProcess first = node("osd1", "osd", 0, "--seed", seed);
-    node("osd2", "osd", 0, "--seed", seed);
-    node("osd3", "osd", 0, "--seed", seed);
+    TroupeProcess head = node(OWN_PROCESS, "head", "dir,mrc", port);
+    TroupeProcess first = node(OWN_PROCESS, "osd1", "osd", 0, "--seed", seed);
+    node(TEST_JVM, "osd2", "osd", 0, "--seed", seed);
+    node(TEST_JVM, "osd3", "osd", 0, "--seed", seed);
     TroupeProcess make =
         TroupeProcess.start(
             "volume wide",
@@ -67,7 +69,7 @@ final class ClusterTest {
     String[] asGateway = {
       "-Dtroupe.gateway.content-timeout=6s", "--seed", seed, "--mount", "wide=" + mount
     };
-    TroupeProcess gateway = node("gw", "gateway", 0, asGateway);
+    TroupeProcess gateway = node(OWN_PROCESS, "gw", "gateway", 0, asGateway);
 
     Shell.run(mount, "head -c 1000000 /dev/urandom > f && sync f && md5sum f > sums && sync sums");
     assertThat(Shell.run(mount, "getfattr --only-values -n user.troupe.info f").lines())
@@ -83,19 +85,19 @@ final class ClusterTest {
     assertThat(read.output()).contains("Input/output error");
     assertThat(Duration.ofNanos(System.nanoTime() - before)).isLessThan(Duration.ofSeconds(60));
     Shell.run(mount, "mkdir goes && mv goes on && ls -l on && rmdir on");
-    node("osd1", "osd", 0, "--seed", seed);
+    node(TEST_JVM, "osd1", "osd", 0, "--seed", seed);
     Eventually.holds(
         "all can be read", LIMIT, () -> Shell.attempt(mount, "md5sum -c sums").status() == 0);
 
     // The head: everything that was synced is there after its restart.
     head.kill();
-    node("head", "dir,mrc", port);
+    node(TEST_JVM, "head", "dir,mrc", port);
     Eventually.holds(
         "all can be read", LIMIT, () -> Shell.attempt(mount, "md5sum -c sums").status() == 0);
 
     // The gateway: its mount is replaced.
     gateway.kill();
-    node("gw", "gateway", 0, asGateway);
+    node(OWN_PROCESS, "gw", "gateway", 0, asGateway);
     Eventually.holds(
         "all can be read", LIMIT, () -> Shell.attempt(mount, "md5sum -c sums").status() == 0);
   }
@@ -104,8 +106,8 @@ final class ClusterTest {
   void aMountFindsAnotherNodeThanTheOneItWasToldOf() throws IOException {
     int port = FreePort.find();
     String seed = "127.0.0.1:" + port;
-    node("head", "dir,mrc,osd", port);
-    TroupeProcess told = node("told", "gateway", 0, "--seed", seed);
+    node(TEST_JVM, "head", "dir,mrc,osd", port);
+    TroupeProcess told = node(OWN_PROCESS, "told", "gateway", 0, "--seed", seed);
     String address = told.readyLine().replaceAll(".* on (\\S+:\\d+).*", "$1");
     TroupeProcess make =
         TroupeProcess.start("volume home", List.of("mkvol", "home", "--node", address));
@@ -138,12 +140,12 @@ final class ClusterTest {
     int port = FreePort.find();
     String seed = "127.0.0.1:" + port;
     String[] quick = {"-Dtroupe.mrc.reopen-grace=4s", "-Dtroupe.mrc.reap-interval=1s"};
-    TroupeProcess head = node("head", "dir,mrc", port, quick);
-    node("osd1", "osd", 0, "--seed", seed);
+    TroupeProcess head = node(OWN_PROCESS, "head", "dir,mrc", port, quick);
+    node(TEST_JVM, "osd1", "osd", 0, "--seed", seed);
     TroupeProcess make =
         TroupeProcess.start("volume safe", List.of("mkvol", "safe", "--node", seed));
     make.close();
-    node("gw", "gateway", 0, "--seed", seed, "--mount", "safe=" + mount);
+    node(OWN_PROCESS, "gw", "gateway", 0, "--seed", seed, "--mount", "safe=" + mount);
     Shell.run(
         mount, "for f in early late closed; do head -c 8000000 /dev/urandom > $f && sync $f; done");
     byte[] earlyBytes = Files.readAllBytes(mount.resolve("early"));
@@ -154,7 +156,7 @@ final class ClusterTest {
         InputStream late = Files.newInputStream(mount.resolve("late"))) {
       Files.delete(mount.resolve("early"));
       head.kill();
-      node("head", "dir,mrc", port, quick);
+      node(TEST_JVM, "head", "dir,mrc", port, quick);
       Shell.run(mount, "rm late closed");
       Eventually.holds("one is gone", LIMIT, () -> storedMiB("osd1") < 22);
 

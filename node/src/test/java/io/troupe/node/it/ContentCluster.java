@@ -1,5 +1,7 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.TEST_JVM;
+
 import com.typesafe.config.ConfigFactory;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.node.config.Configuration;
@@ -12,8 +14,7 @@ import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * A node that keeps metadata, and OSDs that keep content together, each a process of its own. Close
- * ends them. Thread-safe.
+ * A node that keeps metadata, and OSDs that keep content together. Close ends them. Thread-safe.
  */
 final class ContentCluster implements AutoCloseable {
   private final Path dir;
@@ -29,21 +30,23 @@ final class ContentCluster implements AutoCloseable {
     this.dir = dir;
     int port = FreePort.find();
     this.head = "127.0.0.1:" + port;
-    node("head", List.of("--roles", "dir,mrc", "--port", "" + port), more);
+    node(TEST_JVM, "head", List.of("--roles", "dir,mrc", "--port", "" + port), more);
   }
 
-  private TroupeProcess node(String name, List<String> as, String... more) throws IOException {
+  private TroupeProcess node(NodeHost host, String name, List<String> as, String... more)
+      throws IOException {
     List<String> args = new ArrayList<>(List.of("node", "--data", dir.resolve(name).toString()));
     args.addAll(as);
     args.addAll(List.of(more));
-    TroupeProcess p = TroupeProcess.start("is running", args);
+    TroupeProcess p = host.start("is running", args);
     running.add(p);
     return p;
   }
 
   /** Starts an OSD, or starts it anew. */
-  TroupeProcess osd(int number, String... more) throws IOException {
-    return node("osd" + number, List.of("--roles", "osd", "--port", "0", "--seed", head), more);
+  TroupeProcess osd(NodeHost host, int number, String... more) throws IOException {
+    return node(
+        host, "osd" + number, List.of("--roles", "osd", "--port", "0", "--seed", head), more);
   }
 
   static String uuid(TroupeProcess node) {
@@ -71,6 +74,6 @@ final class ContentCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    running.forEach(TroupeProcess::close);
+    TroupeProcess.closeAll(running);
   }
 }

@@ -1,5 +1,7 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.OWN_PROCESS;
+import static io.troupe.node.it.NodeHost.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.LongTest;
@@ -48,10 +50,7 @@ final class DirectoryDeathTest {
     // None of them is ready before all are there.
     List<CompletableFuture<TroupeProcess>> starting =
         IntStream.range(0, NODES)
-            .mapToObj(
-                i ->
-                    CompletableFuture.supplyAsync(
-                        () -> i == 0 ? node(i) : node(i, "--seed", address(0))))
+            .mapToObj(i -> CompletableFuture.supplyAsync(() -> node(OWN_PROCESS, i)))
             .toList();
     for (int i = 0; i < NODES; i++) {
       nodes[i] = starting.get(i).join();
@@ -63,7 +62,7 @@ final class DirectoryDeathTest {
       gateway.addAll(List.of("--seed", address(i)));
     }
     gateway.addAll(List.of("--mount", "safe=" + mount));
-    started(gateway);
+    started(OWN_PROCESS, gateway);
   }
 
   @AfterEach
@@ -71,7 +70,7 @@ final class DirectoryDeathTest {
     // What is still mounted would keep the directory from being removed.
     TroupeProcess.detach(mount);
     synchronized (all) {
-      all.forEach(TroupeProcess::close);
+      TroupeProcess.closeAll(all);
     }
     TroupeProcess.detach(mount);
   }
@@ -80,7 +79,7 @@ final class DirectoryDeathTest {
     return "127.0.0.1:" + ports.get(node);
   }
 
-  private TroupeProcess node(int number, String... more) {
+  private TroupeProcess node(NodeHost host, int number) {
     List<String> args =
         new ArrayList<>(
             List.of(
@@ -92,13 +91,15 @@ final class DirectoryDeathTest {
                 dir.resolve("node" + number).toString(),
                 "--port",
                 Integer.toString(ports.get(number))));
-    args.addAll(List.of(more));
-    return started(args);
+    if (number > 0) {
+      args.addAll(List.of("--seed", address(0)));
+    }
+    return started(host, args);
   }
 
-  private TroupeProcess started(List<String> args) {
+  private TroupeProcess started(NodeHost host, List<String> args) {
     try {
-      TroupeProcess p = TroupeProcess.start("is running", args);
+      TroupeProcess p = host.start("is running", args);
       synchronized (all) {
         all.add(p);
       }
@@ -128,7 +129,7 @@ final class DirectoryDeathTest {
       nodes[i].kill();
       application.await(30);
       // The DIR answers without it; and whoever comes joins through those that are left.
-      nodes[i] = i == 0 ? node(i) : node(i, "--seed", address(0));
+      nodes[i] = node(TEST_JVM, i);
       application.await(10);
     }
     make("another");

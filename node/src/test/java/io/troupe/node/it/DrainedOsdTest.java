@@ -1,5 +1,7 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.OWN_PROCESS;
+import static io.troupe.node.it.NodeHost.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
@@ -35,15 +37,15 @@ final class DrainedOsdTest {
 
   @AfterEach
   void stopAll() {
-    running.forEach(TroupeProcess::close);
+    TroupeProcess.closeAll(running);
   }
 
-  private TroupeProcess node(String name, String roles, String... more) {
+  private TroupeProcess node(NodeHost host, String name, String roles, String... more) {
     List<String> args =
         new ArrayList<>(List.of("node", "--roles", roles, "--data", dir.resolve(name).toString()));
     args.addAll(List.of(more));
     try {
-      TroupeProcess p = TroupeProcess.start("is running", args);
+      TroupeProcess p = host.start("is running", args);
       running.add(p);
       return p;
     } catch (IOException e) {
@@ -58,7 +60,15 @@ final class DrainedOsdTest {
             .mapToObj(
                 i ->
                     CompletableFuture.supplyAsync(
-                        () -> node("osd" + i, "osd", "--port", "0", "--seed", head),
+                        () ->
+                            node(
+                                i == 0 ? OWN_PROCESS : TEST_JVM,
+                                "osd" + i,
+                                "osd",
+                                "--port",
+                                "0",
+                                "--seed",
+                                head),
                         Thread::startVirtualThread))
             .toList();
     return starting.stream().map(CompletableFuture::join).toList();
@@ -81,7 +91,7 @@ final class DrainedOsdTest {
   void nobodyWhoWritesNoticesThatItGoes() throws Exception {
     int port = FreePort.find();
     head = "127.0.0.1:" + port;
-    node("head", "dir,mrc", "--port", "" + port);
+    node(TEST_JVM, "head", "dir,mrc", "--port", "" + port);
     TroupeProcess leaves = osds(4).getFirst();
     String uuid = leaves.readyLine().split(" ", -1)[1];
     verb("volume safe", "mkvol", "safe", "--replicas", "3");

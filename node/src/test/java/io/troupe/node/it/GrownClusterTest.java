@@ -1,5 +1,7 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.OWN_PROCESS;
+import static io.troupe.node.it.NodeHost.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.gateway.client.TroupeClient;
@@ -35,10 +37,10 @@ final class GrownClusterTest {
   void aFourthOsdBringsAFourthSet() throws Exception {
     try (ContentCluster cluster = new ContentCluster(dir)) {
       for (int i = 1; i <= 3; i++) {
-        cluster.osd(i);
+        cluster.osd(TEST_JVM, i);
       }
       cluster.makeVolume();
-      TroupeProcess fourth = cluster.osd(4);
+      TroupeProcess fourth = cluster.osd(OWN_PROCESS, 4);
       try (TroupeClient troupe = cluster.connect();
           TroupeVolume volume = await(troupe.openVolume("safe"));
           VolumeFileSystem fs = await(troupe.openFileSystem("safe"))) {

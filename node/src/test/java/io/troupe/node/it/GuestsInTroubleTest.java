@@ -1,5 +1,7 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.OWN_PROCESS;
+import static io.troupe.node.it.NodeHost.TEST_JVM;
 import static io.troupe.node.it.RawGuest.get;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -70,7 +72,7 @@ final class GuestsInTroubleTest {
 
   @Test
   void aGuestKeepsItsFilesAndLocksThroughARestartAndASleep() throws Exception {
-    try (Teams teams = new Teams(dir)) {
+    try (Teams teams = new Teams(dir, OWN_PROCESS)) {
       Path key = teams.key("team", "--volume home:/a");
       Path one = teams.mount(key);
       TroupeProcess sleeper = teams.lastMounted();
@@ -86,7 +88,7 @@ final class GuestsInTroubleTest {
         file.force(true);
 
         teams.head.kill();
-        teams.cluster.startHead("is running", "");
+        teams.cluster.startHead(TEST_JVM, "is running", "");
         assertThat(file.write(ByteBuffer.wrap(new byte[] {2}))).isOne();
         file.force(true);
         assertThat(isLocked(other.resolve("open"))).isTrue();

@@ -10,8 +10,11 @@ import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.channels.Channels;
 import java.nio.channels.Pipe;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -76,9 +79,12 @@ final class InJvmCommand extends Process {
 
   private final Pipe pipe = Pipe.open();
   private final Thread thread;
+  private final boolean isNode;
+  private final AtomicBoolean isStopping = new AtomicBoolean();
   private volatile int status = 1;
 
   private InJvmCommand(List<String> args) throws IOException {
+    isNode = args.getFirst().equals("node");
     thread = Thread.ofPlatform().daemon().name(args.getFirst()).unstarted(() -> run(args));
   }
 
@@ -95,9 +101,23 @@ final class InJvmCommand extends Process {
   private void run(List<String> args) {
     CURRENT.set(this);
     try (Pipe.SinkChannel _ = pipe.sink()) {
-      status = TroupeCommand.run(args.toArray(String[]::new));
+      status = isNode ? runNode(args) : TroupeCommand.run(args.toArray(String[]::new));
     } catch (IOException e) {
       throw new AssertionError(e);
+    }
+  }
+
+  /** With a stream directory of its own, no other client of this JVM calls its OSD directly. */
+  private int runNode(List<String> args) throws IOException {
+    Path streams = Files.createTempDirectory(Path.of("/dev/shm"), "test-node");
+    try {
+      String[] all =
+          Stream.concat(args.stream(), Stream.of("-Dtroupe.stream.directory=" + streams))
+              .toArray(String[]::new);
+      int exit = TroupeCommand.run(all);
+      return isStopping.get() ? 0 : exit;
+    } finally {
+      Shell.run(streams.getRoot(), "rm -rf '" + streams + "'");
     }
   }
 
@@ -130,9 +150,16 @@ final class InJvmCommand extends Process {
     return status;
   }
 
-  /** Does nothing: an interrupt would keep the subcommand from stopping its actor system. */
+  /**
+   * Stops a node gracefully. Other subcommands end by themselves: an interrupt would keep them from
+   * stopping their actor system.
+   */
   @Override
-  public void destroy() {}
+  public void destroy() {
+    if (isNode && isStopping.compareAndSet(false, true)) {
+      thread.interrupt();
+    }
+  }
 
   @Override
   public long pid() {

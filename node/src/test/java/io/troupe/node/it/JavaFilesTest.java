@@ -1,5 +1,6 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.TEST_JVM;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -72,7 +73,7 @@ final class JavaFilesTest {
     int port = FreePort.find();
     address = "127.0.0.1:" + port;
     node =
-        TroupeProcess.start(
+        TEST_JVM.start(
             "is running",
             List.of(
                 "node",

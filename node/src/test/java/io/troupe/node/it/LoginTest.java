@@ -1,5 +1,6 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -66,7 +67,7 @@ final class LoginTest {
               "troupe.login { %s port = 0, lowest-uid = 1, lifetime = 30s }"
                   .formatted(provider.settings()));
       TroupeProcess head =
-          cluster.startHead("is running", "-Dtroupe.security=tls --config " + settings);
+          cluster.startHead(TEST_JVM, "is running", "-Dtroupe.security=tls --config " + settings);
       cluster.node("osd", "--port 0 --join " + cluster.invite("osd"));
       cluster.verb("volume home", "mkvol home --mode 1777");
       String token = provider.token(USER);

@@ -1,5 +1,7 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.OWN_PROCESS;
+import static io.troupe.node.it.NodeHost.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.LongTest;
@@ -38,7 +40,7 @@ final class LostDirectoryNodeTest {
 
   @AfterEach
   void stopAll() {
-    running.forEach(TroupeProcess::close);
+    TroupeProcess.closeAll(running);
   }
 
   private String address(int node) {
@@ -46,7 +48,7 @@ final class LostDirectoryNodeTest {
   }
 
   /** Started through those nodes. */
-  private CompletableFuture<TroupeProcess> node(int number, int... seeds) {
+  private CompletableFuture<TroupeProcess> node(NodeHost host, int number, int... seeds) {
     List<String> args =
         new ArrayList<>(
             List.of("node", "-Dtroupe.directory.replicas=3", "--roles", "dir,mrc,osd", "--data"));
@@ -59,12 +61,12 @@ final class LostDirectoryNodeTest {
       args.addAll(List.of("--seed", address(seed)));
     }
     return CompletableFuture.supplyAsync(
-        () -> started("is running", args), Thread::startVirtualThread);
+        () -> started(host, "is running", args), Thread::startVirtualThread);
   }
 
-  private TroupeProcess started(String ready, List<String> args) {
+  private TroupeProcess started(NodeHost host, String ready, List<String> args) {
     try {
-      TroupeProcess p = TroupeProcess.start(ready, args);
+      TroupeProcess p = host.start(ready, args);
       synchronized (running) {
         running.add(p);
       }
@@ -76,23 +78,25 @@ final class LostDirectoryNodeTest {
 
   @Test
   void aReplacedNodeCountsForTheMajority() throws Exception {
-    List<CompletableFuture<TroupeProcess>> founders = List.of(node(0), node(1, 0), node(2, 0));
+    List<CompletableFuture<TroupeProcess>> founders =
+        List.of(node(OWN_PROCESS, 0), node(OWN_PROCESS, 1, 0), node(OWN_PROCESS, 2, 0));
     founders.forEach(CompletableFuture::join);
-    started("volume safe", List.of("mkvol", "safe", "--node", address(1)));
+    started(TEST_JVM, "volume safe", List.of("mkvol", "safe", "--node", address(1)));
 
     founders.getFirst().join().kill();
-    TroupeProcess fresh = node(3, 1, 2).join();
+    TroupeProcess fresh = node(OWN_PROCESS, 3, 1, 2).join();
     started(
+        TEST_JVM,
         "the directory is as it was wanted",
         List.of("directory", "replace", address(0), address(3), "--node", address(1)));
     fresh.kill();
     founders.get(1).join().kill();
     founders.get(2).join().kill();
 
-    CompletableFuture<TroupeProcess> first = node(3);
-    node(1, 3).join();
+    CompletableFuture<TroupeProcess> first = node(TEST_JVM, 3);
+    node(TEST_JVM, 1, 3).join();
     first.join();
-    assertThat(started("safe", List.of("lsvol", "--node", address(3))).readyLine())
+    assertThat(started(TEST_JVM, "safe", List.of("lsvol", "--node", address(3))).readyLine())
         .contains("safe");
   }
 }

@@ -1,5 +1,7 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.OWN_PROCESS;
+import static io.troupe.node.it.NodeHost.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
@@ -46,16 +48,16 @@ final class LostMrcTest {
 
   @AfterEach
   void stopAll() {
-    running.forEach(TroupeProcess::close);
+    TroupeProcess.closeAll(running);
   }
 
-  private TroupeProcess node(String name, String roles, int port, String... more)
+  private TroupeProcess node(NodeHost host, String name, String roles, int port, String... more)
       throws IOException {
     List<String> args =
         new ArrayList<>(List.of("node", "--roles", roles, "--data", dir.resolve(name).toString()));
     args.addAll(List.of("--port", Integer.toString(port)));
     args.addAll(List.of(more));
-    TroupeProcess p = TroupeProcess.start("is running", args);
+    TroupeProcess p = host.start("is running", args);
     running.add(p);
     return p;
   }
@@ -115,8 +117,8 @@ final class LostMrcTest {
   void allIsThereWhenTheFirstMrcIsGoneForGood() throws Exception {
     int port = FreePort.find();
     String seed = "127.0.0.1:" + port;
-    NodeId head = idOf(node("head", "dir,osd,mrc", port));
-    TroupeProcess first = node("a", "mrc", 0, "--seed", seed);
+    NodeId head = idOf(node(TEST_JVM, "head", "dir,osd,mrc", port));
+    TroupeProcess first = node(OWN_PROCESS, "a", "mrc", 0, "--seed", seed);
     NodeId a = idOf(first);
     try (TroupeClient troupe = connected(seed)) {
       // New volumes go to the MRC that has the fewest.
@@ -129,11 +131,11 @@ final class LostMrcTest {
       }
 
       change(troupe, name, new PartitionChange.Add(head), a, head);
-      NodeId b = idOf(node("b", "mrc", 0, "--seed", seed));
+      NodeId b = idOf(node(TEST_JVM, "b", "mrc", 0, "--seed", seed));
       change(troupe, name, new PartitionChange.Add(b), a, head, b);
       await(volume.makeDirectory("/by three"));
       first.kill();
-      NodeId c = idOf(node("c", "mrc", 0, "--seed", seed));
+      NodeId c = idOf(node(TEST_JVM, "c", "mrc", 0, "--seed", seed));
       change(troupe, name, new PartitionChange.Replace(a, c), head, b, c);
 
       await(volume.makeDirectory("/without the first"));

@@ -1,5 +1,7 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.OWN_PROCESS;
+import static io.troupe.node.it.NodeHost.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.gateway.client.TroupeClient;
@@ -29,7 +31,7 @@ final class LostOsdTest {
     try (ContentCluster cluster = new ContentCluster(dir, "-Dtroupe.osd.replace-after=4s")) {
       List<TroupeProcess> osds = new ArrayList<>();
       for (int i = 0; i < 3; i++) {
-        osds.add(cluster.osd(i));
+        osds.add(cluster.osd(OWN_PROCESS, i));
       }
       cluster.makeVolume();
       try (TroupeClient troupe = cluster.connect()) {
@@ -38,10 +40,10 @@ final class LostOsdTest {
 
         osds.get(0).kill();
         application.await(60);
-        osds.set(0, cluster.osd(0));
+        osds.set(0, cluster.osd(TEST_JVM, 0));
         application.await(20);
 
-        TroupeProcess other = cluster.osd(3);
+        TroupeProcess other = cluster.osd(TEST_JVM, 3);
         osds.get(1).kill();
         Eventually.holds(
             "another OSD in its place",

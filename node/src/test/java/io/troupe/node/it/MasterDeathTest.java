@@ -1,5 +1,7 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.OWN_PROCESS;
+import static io.troupe.node.it.NodeHost.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.Eventually;
@@ -37,38 +39,38 @@ final class MasterDeathTest {
     mount = Files.createDirectory(dir.resolve("mnt"));
     int port = FreePort.find();
     seed = "127.0.0.1:" + port;
-    node("head", "dir,osd", port);
+    node(TEST_JVM, "head", "dir,osd", port);
     for (int i = 0; i < MRCS; i++) {
-      mrcs.add(mrc(i));
+      mrcs.add(mrc(OWN_PROCESS, i));
     }
     TroupeProcess make =
         TroupeProcess.start(
             "volume safe", List.of("mkvol", "safe", "--metadata-replicas", "3", "--node", seed));
     make.close();
-    node("gw", "gateway", 0, "--seed", seed, "--mount", "safe=" + mount);
+    node(OWN_PROCESS, "gw", "gateway", 0, "--seed", seed, "--mount", "safe=" + mount);
   }
 
   @AfterEach
   void stopAll() {
     // What is still mounted would keep the directory from being removed.
     TroupeProcess.detach(mount);
-    running.forEach(TroupeProcess::close);
+    TroupeProcess.closeAll(running);
     TroupeProcess.detach(mount);
   }
 
-  private TroupeProcess node(String name, String roles, int port, String... more)
+  private TroupeProcess node(NodeHost host, String name, String roles, int port, String... more)
       throws IOException {
     List<String> args =
         new ArrayList<>(List.of("node", "--roles", roles, "--data", dir.resolve(name).toString()));
     args.addAll(List.of("--port", Integer.toString(port)));
     args.addAll(List.of(more));
-    TroupeProcess p = TroupeProcess.start("is running", args);
+    TroupeProcess p = host.start("is running", args);
     running.add(p);
     return p;
   }
 
-  private TroupeProcess mrc(int number) throws IOException {
-    return node("mrc" + number, "mrc", 0, "--seed", seed);
+  private TroupeProcess mrc(NodeHost host, int number) throws IOException {
+    return node(host, "mrc" + number, "mrc", 0, "--seed", seed);
   }
 
   /** The process whose log says last that it serves; epochs grow. */
@@ -103,7 +105,7 @@ final class MasterDeathTest {
       assertThat(master).as(outputs()).isNotNegative();
       mrcs.get(master).kill();
       application.await(50);
-      mrcs.set(master, mrc(master));
+      mrcs.set(master, mrc(round == 0 ? OWN_PROCESS : TEST_JVM, master));
       application.await(20);
     }
     application.stop();
@@ -120,7 +122,7 @@ final class MasterDeathTest {
 
     mrcs.forEach(TroupeProcess::kill);
     for (int i = 0; i < MRCS; i++) {
-      mrcs.set(i, mrc(i));
+      mrcs.set(i, mrc(TEST_JVM, i));
     }
 
     Eventually.holds("the volume", LIMIT, () -> Shell.attempt(mount, "ls").status() == 0);

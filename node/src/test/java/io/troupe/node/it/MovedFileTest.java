@@ -1,5 +1,7 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.OWN_PROCESS;
+import static io.troupe.node.it.NodeHost.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Done;
@@ -41,9 +43,9 @@ final class MovedFileTest {
   @Test
   void filesGetCopiesWhileTheyAreInUse() throws Exception {
     try (ContentCluster cluster = new ContentCluster(dir)) {
-      TroupeProcess first = cluster.osd(1);
-      cluster.osd(2);
-      cluster.osd(3);
+      TroupeProcess first = cluster.osd(OWN_PROCESS, 1);
+      cluster.osd(TEST_JVM, 2);
+      cluster.osd(TEST_JVM, 3);
       cluster.verb("volume plain", "mkvol", "plain");
       try (TroupeClient troupe = cluster.connect();
           TroupeVolume volume = troupe.openVolume("plain").toCompletableFuture().join()) {
@@ -59,7 +61,7 @@ final class MovedFileTest {
         first.kill();
         application.await(40);
 
-        cluster.osd(1);
+        cluster.osd(TEST_JVM, 1);
         application.await(20);
         setReplicas(volume, 1);
         application.await(20);
@@ -73,7 +75,7 @@ final class MovedFileTest {
   @Test
   void anOsdThatIsKilledInTheMiddleGoesOnWhenItIsBack() throws Exception {
     try (ContentCluster cluster = new ContentCluster(dir)) {
-      TroupeProcess from = cluster.osd(1);
+      TroupeProcess from = cluster.osd(OWN_PROCESS, 1);
       cluster.verb("volume plain", "mkvol", "plain");
       try (TroupeClient troupe = cluster.connect();
           TroupeVolume volume = troupe.openVolume("plain").toCompletableFuture().join()) {
@@ -87,7 +89,7 @@ final class MovedFileTest {
         large.flush().toCompletableFuture().join();
         SyncedWrites application = new SyncedWrites(volume);
         application.await(20);
-        cluster.osd(2);
+        cluster.osd(TEST_JVM, 2);
         cluster.verb("drains;", "osd", "drain", ContentCluster.uuid(from), "--no-wait");
 
         AtomicLong copied = new AtomicLong();
@@ -111,7 +113,7 @@ final class MovedFileTest {
             });
         from.kill();
         assertThat(asked.getLast()).isNotDone();
-        cluster.osd(1);
+        cluster.osd(TEST_JVM, 1);
         asked.getLast().get(180, TimeUnit.SECONDS);
         application.await(20);
 

@@ -1,10 +1,14 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.gateway.client.TroupeClient;
+import io.troupe.gateway.client.TroupeFile;
+import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -20,6 +24,8 @@ import org.junit.jupiter.api.io.TempDir;
 @LongTest
 final class MovedSetsTest {
   private static final Duration LIMIT = Duration.ofMinutes(2);
+  private static final int DELETED_FILES = 6;
+  private static final int FILE_MIB = 16;
 
   @TempDir Path dir;
 
@@ -29,12 +35,12 @@ final class MovedSetsTest {
         new ContentCluster(dir, "-Dtroupe.directory.balance-interval=1s")) {
       List<TroupeProcess> osds = new ArrayList<>();
       for (int i = 0; i < 3; i++) {
-        osds.add(cluster.osd(i));
+        osds.add(cluster.osd(TEST_JVM, i));
       }
       cluster.makeVolume();
       try (TroupeClient troupe = cluster.connect()) {
-        SyncedWrites application =
-            new SyncedWrites(troupe.openVolume("safe").toCompletableFuture().join());
+        TroupeVolume volume = troupe.openVolume("safe").toCompletableFuture().join();
+        SyncedWrites application = new SyncedWrites(volume);
         Eventually.holds(
             "each serves one set", LIMIT, () -> osds.stream().allMatch(o -> served(o) == 1));
 
@@ -45,7 +51,7 @@ final class MovedSetsTest {
         int status = first.terminate();
         assertThat(first.output()).as("status %d", status).contains("event=closed unbroken=true");
         application.await(40);
-        TroupeProcess back = cluster.osd(osds.indexOf(first));
+        TroupeProcess back = cluster.osd(TEST_JVM, osds.indexOf(first));
         Eventually.holds(
             "the one that is back serves something, too",
             LIMIT,
@@ -54,8 +60,30 @@ final class MovedSetsTest {
 
         application.check();
         assertThat(application.failures()).isEmpty();
+
+        deletesFreeTheirSpaceInEverySet(volume);
       }
     }
+  }
+
+  /** Each set has another master now, and the MRC has had no reason to look for most of them. */
+  private void deletesFreeTheirSpaceInEverySet(TroupeVolume volume) {
+    for (int i = 0; i < DELETED_FILES; i++) {
+      try (TroupeFile file = volume.create("/deleted" + i).toCompletableFuture().join()) {
+        file.write(ByteBuffer.allocate(FILE_MIB << 20), 0).toCompletableFuture().join();
+        file.flush().toCompletableFuture().join();
+      }
+    }
+    long allMib = (long) DELETED_FILES * FILE_MIB;
+    Eventually.holds("the OSD has the files", LIMIT, () -> storedMib() >= allMib);
+    for (int i = 0; i < DELETED_FILES; i++) {
+      volume.delete("/deleted" + i).toCompletableFuture().join();
+    }
+    Eventually.holds("their space is free", LIMIT, () -> storedMib() < FILE_MIB);
+  }
+
+  private long storedMib() {
+    return Long.parseLong(Shell.run(dir, "du -sm osd0/objects | cut -f1").strip());
   }
 
   private static long begun(TroupeProcess osd) {

@@ -1,5 +1,7 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.OWN_PROCESS;
+import static io.troupe.node.it.NodeHost.TEST_JVM;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -36,14 +38,14 @@ final class OsdRestartTest {
   @TempDir Path dir;
 
   private TroupeProcess node(int port) throws IOException {
-    return node("dir,mrc,osd", "--port", Integer.toString(port));
+    return node(TEST_JVM, "dir,mrc,osd", "--port", Integer.toString(port));
   }
 
-  private TroupeProcess node(String roles, String... more) throws IOException {
+  private TroupeProcess node(NodeHost host, String roles, String... more) throws IOException {
     List<String> args = new ArrayList<>(List.of("node", "--roles", roles));
     args.addAll(List.of("--data", dir.resolve("data-" + roles).toString()));
     args.addAll(List.of(more));
-    return TroupeProcess.start("is running", args);
+    return host.start("is running", args);
   }
 
   private static void write(TroupeFile file, int at, String text) {
@@ -69,8 +71,8 @@ final class OsdRestartTest {
   void whatAKilledOsdHadNotSyncedIsWrittenAgain() throws Exception {
     int port = FreePort.find();
     String address = "127.0.0.1:" + port;
-    try (TroupeProcess head = node("dir,mrc", "--port", Integer.toString(port));
-        TroupeProcess osd = node("osd", "--port", "0", "--seed", address)) {
+    try (TroupeProcess head = node(TEST_JVM, "dir,mrc", "--port", Integer.toString(port));
+        TroupeProcess osd = node(OWN_PROCESS, "osd", "--port", "0", "--seed", address)) {
       TroupeProcess.start("volume home", List.of("mkvol", "home", "--node", address)).close();
       try (TroupeClient troupe =
           TroupeClient.connect(
@@ -82,7 +84,7 @@ final class OsdRestartTest {
             CompletableFuture.runAsync(() -> write(file, written), Thread::startVirtualThread);
         Eventually.holds("some blocks", LIMIT, () -> written.get() > BLOCKS / 2);
         osd.kill();
-        try (TroupeProcess again = node("osd", "--port", "0", "--seed", address)) {
+        try (TroupeProcess again = node(TEST_JVM, "osd", "--port", "0", "--seed", address)) {
           writing.get(LIMIT.toSeconds(), TimeUnit.SECONDS);
           file.flush().toCompletableFuture().join(); // fails where something was lost
 

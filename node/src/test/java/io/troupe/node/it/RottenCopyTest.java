@@ -1,5 +1,6 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.OWN_PROCESS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.gateway.client.TroupeClient;
@@ -54,6 +55,7 @@ final class RottenCopyTest {
         metrics.add(FreePort.find());
         osds.add(
             cluster.osd(
+                OWN_PROCESS,
                 i,
                 "-Dtroupe.osd.scrub-interval=10s",
                 "-Dtroupe.node.metrics=127.0.0.1:" + metrics.get(i)));

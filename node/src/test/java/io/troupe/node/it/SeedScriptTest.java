@@ -1,5 +1,6 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.TEST_JVM;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.LongTest;
@@ -34,7 +35,7 @@ final class SeedScriptTest {
           inBackground(
               () -> cluster.node("osd", "--roles osd --port 0 --seed " + cluster.head() + PATIENT));
       Future<String> volumes = inBackground(() -> cluster.verb("VOLUME", "lsvol"));
-      TroupeProcess head = cluster.startHead("is running", "");
+      TroupeProcess head = cluster.startHead(TEST_JVM, "is running", "");
 
       assertThat(osd.get().output()).doesNotContain("open-to-all");
       assertThat(volumes.get()).doesNotStartWith("troupe: ");

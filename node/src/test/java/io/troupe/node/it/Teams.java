@@ -1,5 +1,6 @@
 package io.troupe.node.it;
 
+import static io.troupe.node.it.NodeHost.TEST_JVM;
 import static io.troupe.node.it.RawGuest.get;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -21,8 +22,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A closed cluster of two processes with volumes {@code home} and {@code other}, keys with limits,
- * and mounts. In {@code home}:
+ * A closed cluster of two nodes with volumes {@code home} and {@code other}, keys with limits, and
+ * mounts. In {@code home}:
  *
  * <pre>
  *   /secret                root 0644
@@ -46,10 +47,14 @@ final class Teams implements AutoCloseable {
   private final List<TroupeProcess> servers = new ArrayList<>();
 
   Teams(Path dir) throws IOException {
+    this(dir, TEST_JVM);
+  }
+
+  Teams(Path dir, NodeHost headHost) throws IOException {
     this.dir = dir;
     cluster = new ClosedCluster(dir);
     try {
-      head = cluster.startHead("is running", "-Dtroupe.security=tls");
+      head = cluster.startHead(headHost, "is running", "-Dtroupe.security=tls");
       osd = cluster.node("osd", "--port 0 --join " + cluster.invite("osd"));
       operator = cluster.connect(cluster.createClient("operator"));
     } catch (IOException | RuntimeException | AssertionError e) {

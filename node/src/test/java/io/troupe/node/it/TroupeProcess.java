@@ -58,20 +58,25 @@ final class TroupeProcess implements AutoCloseable {
    */
   static TroupeProcess start(String readyMark, List<String> args) throws IOException {
     if (InJvmCommand.canRun(args)) {
-      return run(readyMark, args, () -> InJvmCommand.start(args));
+      return startInJvm(readyMark, args);
     }
     return run(readyMark, command(args));
   }
 
+  /** Runs it as an {@link InJvmCommand}, which cannot be killed or frozen. */
+  static TroupeProcess startInJvm(String readyMark, List<String> args) throws IOException {
+    return run(readyMark, args, () -> InJvmCommand.start(withTestDefaults(args)));
+  }
+
   /**
-   * Starts the node of another build, or else the one under test.
+   * Starts the node of another build, or else the one under test as {@link NodeHost#TEST_JVM}.
    *
    * @param build classes that take the place of those under test
    */
   static TroupeProcess start(Optional<Path> build, String readyMark, List<String> args)
       throws IOException {
     if (build.isEmpty()) {
-      return start(readyMark, args);
+      return NodeHost.TEST_JVM.start(readyMark, args);
     }
     String rest = JAR.isEmpty() ? System.getProperty("java.class.path") : JAR;
     String classes = build.get() + File.pathSeparator + rest;
@@ -107,11 +112,14 @@ final class TroupeProcess implements AutoCloseable {
     command.addAll(List.of("-Xmx512m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1"));
     command.addAll(options);
     command.addAll(List.of("-cp", classPath, "io.troupe.node.Main"));
-    command.addAll(args);
-    if (List.of("node", "up").contains(args.getFirst()) && !isAboutKeys(args)) {
-      command.add("-Dtroupe.security=none");
-    }
+    command.addAll(withTestDefaults(args));
     return command;
+  }
+
+  private static List<String> withTestDefaults(List<String> args) {
+    return List.of("node", "up").contains(args.getFirst()) && !isAboutKeys(args)
+        ? Stream.concat(args.stream(), Stream.of("-Dtroupe.security=none")).toList()
+        : args;
   }
 
   /** Other nodes are open: they start faster, and leave nothing in the home directory. */
@@ -238,6 +246,7 @@ final class TroupeProcess implements AutoCloseable {
    */
   @SuppressWarnings("restricted")
   private void signal(int number) {
+    requireOwnProcess();
     Linker linker = Linker.nativeLinker();
     MethodHandle kill =
         linker.downcallHandle(
@@ -254,8 +263,15 @@ final class TroupeProcess implements AutoCloseable {
 
   /** {@code kill -9}. */
   void kill() {
+    requireOwnProcess();
     killWithKeeper();
     await(STOP_SECONDS);
+  }
+
+  private void requireOwnProcess() {
+    if (process instanceof InJvmCommand) {
+      throw new AssertionError("a signal needs a process: start the node with OWN_PROCESS");
+    }
   }
 
   /** As with their machine: nobody takes a mount over. */
@@ -300,6 +316,21 @@ final class TroupeProcess implements AutoCloseable {
     if (process.isAlive()) {
       killWithKeeper();
       process.onExit().orTimeout(STOP_SECONDS, TimeUnit.SECONDS).join();
+    }
+  }
+
+  /**
+   * Ends a cluster. Nodes in the test's JVM can only stop gracefully, so they do it together and
+   * while the others still answer.
+   */
+  static void closeAll(List<TroupeProcess> all) {
+    List<TroupeProcess> inJvm =
+        all.stream().filter(p -> p.process instanceof InJvmCommand).toList();
+    try {
+      inJvm.forEach(p -> p.process.destroy());
+      inJvm.forEach(TroupeProcess::close);
+    } finally {
+      all.forEach(TroupeProcess::close);
     }
   }
 

@@ -58,7 +58,7 @@ final class UpgradeTest {
 
   @AfterEach
   void stopAll() {
-    running.forEach(TroupeProcess::close);
+    TroupeProcess.closeAll(running);
   }
 
   private String address(int node) {
