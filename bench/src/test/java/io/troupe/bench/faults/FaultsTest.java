@@ -6,6 +6,7 @@ import io.troupe.bench.Main;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.Prerequisite;
 import io.troupe.testkit.Requires;
+import io.troupe.testkit.TestLength;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +30,9 @@ final class FaultsTest {
             "faults",
             "--rounds=1",
             "--open-files=20",
+            "--think=" + TestLength.of(100, 5),
+            "--between=" + TestLength.of(3, 6),
+            "--away=" + TestLength.of(10, 30),
             "--kinds=MASTER,DIR,DEAF,OSD",
             "--dir=" + dir);
 

@@ -27,7 +27,7 @@ class CrashTest {
   private static final int ALL_SEEDS = 6;
   private static final List<Long> SEEDS =
       System.getProperty("seed") == null
-          ? LongStream.rangeClosed(1, Long.getLong("seeds", TestLength.of(2, ALL_SEEDS)))
+          ? LongStream.rangeClosed(1, Long.getLong("seeds", TestLength.of(1, ALL_SEEDS)))
               .boxed()
               .toList()
           : List.of(Long.getLong("seed"));

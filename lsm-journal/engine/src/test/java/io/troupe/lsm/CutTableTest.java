@@ -15,6 +15,7 @@ import io.troupe.lsm.version.Manifest;
 import io.troupe.lsm.version.TableMeta;
 import io.troupe.lsm.version.Version;
 import io.troupe.lsm.version.VersionEdit;
+import io.troupe.testkit.TestLength;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.util.Arrays;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.Test;
 /** A table that ends at any byte: what it does not have any more is told as lost. */
 class CutTableTest {
 
-  private static final int KEYS = 40;
+  private static final int KEYS = TestLength.of(20, 40);
   private static final int BLOCK_BYTES = 100;
   private static final long NUMBER = 1;
 
