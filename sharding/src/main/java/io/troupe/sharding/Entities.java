@@ -39,9 +39,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.CoordinatedShutdown;
@@ -75,8 +77,8 @@ public final class Entities {
   /** The members of a partition answer within some milliseconds who serves it. */
   private static final Duration SOON = Duration.ofMillis(20);
 
-  /** How often a request looks for the master of a set before it goes to any member. */
-  private static final int SET_LOOKUPS = 5;
+  private static final Duration LOOKUP_PAUSE = Duration.ofMillis(5);
+  private static final int MASTER_LOOKUPS = 20;
 
   private final Map<EntityTypeKey<?>, ActorRef<?>> regions = new ConcurrentHashMap<>();
 
@@ -257,7 +259,9 @@ public final class Entities {
 
   /** Tells the Volume that serves the partition; lost where nobody is known to. */
   public void tell(PartitionId partition, VolumeCommand command) {
-    masterOf(partition).ifPresent(node -> tell(node, partition, command));
+    whenKnown(
+        () -> masterOf(partition),
+        master -> master.ifPresent(node -> tell(node, partition, command)));
   }
 
   /** Tells that node's Volume of the partition, which refuses unless it serves. */
@@ -268,7 +272,9 @@ public final class Entities {
 
   /** Tells the File beside the Volume that serves the file's partition. */
   public void tell(FileId file, FileCommand command) {
-    masterOf(file.partition()).ifPresent(node -> tell(node, file, command));
+    whenKnown(
+        () -> masterOf(file.partition()),
+        master -> master.ifPresent(node -> tell(node, file, command)));
   }
 
   /** Tells that node's File, which refuses unless the Volume beside it serves. */
@@ -279,7 +285,10 @@ public final class Entities {
 
   /** Tells a Replica; lost where nobody is known to have it. */
   public void tell(OsdId osd, FileId file, ReplicaCommand command) {
-    nodeOrMember(osd).ifPresent(node -> tell(node, osd, file, command));
+    whenKnown(
+        () -> nodeOf(osd),
+        master ->
+            master.or(() -> anyMember(osd)).ifPresent(node -> tell(node, osd, file, command)));
   }
 
   private void tell(NodeId node, OsdId osd, FileId file, ReplicaCommand command) {
@@ -391,45 +400,51 @@ public final class Entities {
         .orElseGet(() -> away("the MRC of file " + file));
   }
 
-  /** Asks a Replica. If the master of its set is not known, waits briefly to find it. */
+  /** Asks a Replica. */
   public <R> CompletionStage<R> ask(
       OsdId osd, FileId file, Function<ActorRef<R>, ReplicaCommand> command, Duration limit) {
-    return ask(osd, file, command, limit, SET_LOOKUPS);
+    CompletableFuture<Optional<NodeId>> found = new CompletableFuture<>();
+    whenKnown(() -> nodeOf(osd), found::complete);
+    return found.thenCompose(
+        master ->
+            master
+                .or(() -> anyMember(osd))
+                .<CompletionStage<R>>flatMap(
+                    node ->
+                        replicaAt(node)
+                            .map(
+                                r ->
+                                    request(r, EntityIds.replica(osd, node, file), command, limit)))
+                .orElseGet(() -> away("OSD " + osd)));
   }
 
   /**
-   * The master of an idle set is forgotten within seconds, and a look-up finds it again. Without
-   * the wait, a caller that retries rarely would reach the same wrong member every time.
+   * Passes a group's master on: at once if it is known, else after a short wait for it. The master
+   * of an idle group is forgotten within seconds, and only a look-up finds it again. Without the
+   * wait, a caller that asks once, or retries rarely, would never reach it.
    */
-  private <R> CompletionStage<R> ask(
-      OsdId osd,
-      FileId file,
-      Function<ActorRef<R>, ReplicaCommand> command,
-      Duration limit,
-      int lookups) {
-    if (nodeOf(osd).isEmpty() && lookups > 0 && limit.compareTo(LOOK_AGAIN.multipliedBy(2)) > 0) {
-      return later(SOON)
-          .thenCompose(waited -> ask(osd, file, command, limit.minus(SOON), lookups - 1));
+  private void whenKnown(Supplier<Optional<NodeId>> lookUp, Consumer<Optional<NodeId>> then) {
+    whenKnown(lookUp, then, MASTER_LOOKUPS);
+  }
+
+  private void whenKnown(
+      Supplier<Optional<NodeId>> lookUp, Consumer<Optional<NodeId>> then, int triesLeft) {
+    Optional<NodeId> master = lookUp.get();
+    if (master.isPresent() || triesLeft == 0) {
+      then.accept(master);
+    } else { // not by the scheduler, whose tick is longer than the whole wait
+      CompletableFuture.delayedExecutor(
+              LOOKUP_PAUSE.toNanos(), TimeUnit.NANOSECONDS, system.executionContext())
+          .execute(() -> whenKnown(lookUp, then, triesLeft - 1));
     }
-    return nodeOrMember(osd)
-        .<CompletionStage<R>>flatMap(
-            node ->
-                replicaAt(node)
-                    .map(r -> request(r, EntityIds.replica(osd, node, file), command, limit)))
-        .orElseGet(() -> away("OSD " + osd));
   }
 
-  /**
-   * A member that does not serve its set refuses at once: who asks again finds the one that does.
-   */
-  private Optional<NodeId> nodeOrMember(OsdId osd) {
-    return nodeOf(osd)
-        .or(
-            () ->
-                registry.view().set(osd.set()).stream()
-                    .flatMap(s -> s.keepers().members().stream())
-                    .filter(this::isPresent)
-                    .findFirst());
+  /** A member that does not serve its set refuses at once, which is better than a timeout. */
+  private Optional<NodeId> anyMember(OsdId set) {
+    return registry.view().set(set.set()).stream()
+        .flatMap(s -> s.keepers().members().stream())
+        .filter(this::isPresent)
+        .findFirst();
   }
 
   /** Which node has the content of an OSD; of a set, which serves it, as far as that is known. */
