@@ -577,7 +577,7 @@ public final class FileObjects {
         writer.forgetDamage();
         record = after;
         uncleared = cleared.below();
-        store.segments().freeCleared(cleared.freed(), cleared.isLast());
+        store.segments().freeCleared(file, cleared.freed(), cleared.isLast());
         if (after.isDeleted()) {
           var unused = inlining.takeStaged();
           store.sweep().deleted();
@@ -585,7 +585,7 @@ public final class FileObjects {
       }
       case Commit.Clear(Cleared cleared) -> {
         saved();
-        store.segments().freeCleared(cleared.freed(), cleared.isLast());
+        store.segments().freeCleared(file, cleared.freed(), cleared.isLast());
         uncleared = cleared.below();
         if (cleared.isLast()) {
           record = record.cleared();

@@ -1,5 +1,6 @@
 package io.troupe.osd.store;
 
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.replica.ByteRange;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -7,6 +8,7 @@ import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -82,8 +84,10 @@ final class Segments implements AutoCloseable {
 
   private boolean hasCollectedLately;
 
-  /** A large file is being cleared, and more of its blocks follow. */
-  private boolean isClearing;
+  /** Large files that are being cleared, so that more of their blocks follow. */
+  private final Set<FileId> clearing = new HashSet<>();
+
+  private boolean hasClearedLately;
 
   private volatile boolean hasAmpleSpace;
 
@@ -288,10 +292,15 @@ final class Segments implements AutoCloseable {
    * for the rest of their segments: deleting a segment is much cheaper than punching it piece by
    * piece.
    */
-  void freeCleared(Runs blocks, boolean isLastStep) {
+  void freeCleared(FileId file, Runs blocks, boolean isLastStep) {
     Runs together;
     synchronized (collecting) {
-      isClearing = !isLastStep;
+      if (isLastStep) {
+        clearing.remove(file);
+      } else if (!blocks.isEmpty()) {
+        clearing.add(file);
+        hasClearedLately = true;
+      }
       collected.add(blocks);
       hasCollectedLately |= !blocks.isEmpty();
       together = takeDue();
@@ -303,11 +312,11 @@ final class Segments implements AutoCloseable {
     if (collected.blocks() >= mostCollected()) {
       return collected.take(id -> true);
     }
-    return isClearing ? collected.take(this::isAllFreed) : new Runs();
+    return clearing.isEmpty() ? new Runs() : collected.take(this::isAllFreed);
   }
 
   private long mostCollected() {
-    if (hasAmpleSpace && isClearing) {
+    if (hasAmpleSpace && !clearing.isEmpty()) {
       return (long) blocksPerSegment * CLEARED_TOGETHER;
     }
     return blocksPerSegment / (mayWait() ? SCATTERED_TOGETHER : FREED_TOGETHER);
@@ -346,10 +355,13 @@ final class Segments implements AutoCloseable {
     checkSpace();
     Runs rest;
     synchronized (collecting) {
-      isClearing &= hasCollectedLately; // its entity may have stopped
+      if (!hasClearedLately) {
+        clearing.clear(); // their entities have stopped
+      }
+      hasClearedLately = false;
       boolean isBusy = hasCollectedLately && collected.runs() > FEW_RUNS;
       hasCollectedLately = false;
-      if ((isBusy && mayWait()) || (isClearing && hasAmpleSpace)) {
+      if ((isBusy && mayWait()) || (!clearing.isEmpty() && hasAmpleSpace)) {
         return;
       }
       rest = collected.take(id -> true);

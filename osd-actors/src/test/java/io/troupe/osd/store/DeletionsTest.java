@@ -91,7 +91,7 @@ final class DeletionsTest {
 
   /** The file fills most of the first segment and all of the second, and is cleared in 61 steps. */
   @ParameterizedTest
-  @CsvSource({"8, 3", "1, 61"})
+  @CsvSource({"8, 3", "1, 64"})
   void aLargeFileIsFreedByWholeSegmentsWhileTheDiskHasAmpleSpace(long freeGib, int mostPunches)
       throws StoreFailure {
     store.setFreeBytes(freeGib << 30);
@@ -106,6 +106,7 @@ final class DeletionsTest {
     FileObjects large = store.open(FIRST);
     done(large.delete());
     large.committed();
+    done(store.delete(OTHERS.subList(0, 1))); // another deletion ends in between
     while (large.isToBeCleared()) {
       done(large.clear());
       large.committed();
@@ -113,7 +114,7 @@ final class DeletionsTest {
     settle();
 
     assertThat(store.punches() - before).isBetween(mostPunches / 2, mostPunches);
-    assertThat(store.allocatedBlocks()).isEqualTo(OTHERS.size());
+    assertThat(store.allocatedBlocks()).isEqualTo(OTHERS.size() - 1);
   }
 
   @Test
