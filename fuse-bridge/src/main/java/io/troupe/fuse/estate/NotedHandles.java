@@ -78,9 +78,9 @@ public final class NotedHandles {
       return;
     }
     Succession.Inherited closing = handle(slot).file();
-    for (Handle other : all()) {
-      if (other.file().inode() == closing.inode() && isBehind(other.file(), closing)) {
-        written(other.file().handle(), closing::written);
+    for (int other : byHandle.values()) {
+      if (slots.word(other, 1) == closing.inode() && isBehind(handle(other).file(), closing)) {
+        written(slots.word(other, 0), closing::written);
       }
     }
   }
