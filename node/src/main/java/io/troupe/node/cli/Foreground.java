@@ -24,6 +24,8 @@ final class Foreground implements AutoCloseable {
   /** Why it ended by itself; empty while it has not. */
   private volatile String failure = "";
 
+  private final Thread hook = Thread.ofPlatform().name("stop").unstarted(this::stop);
+
   private Foreground(NodeRuntime runtime) {
     this.runtime = runtime;
   }
@@ -31,7 +33,7 @@ final class Foreground implements AutoCloseable {
   static Foreground of(NodeRuntime runtime) {
     Foreground f = new Foreground(runtime);
     var unused = runtime.whenEnded().thenAccept(f::ended);
-    Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().name("stop").unstarted(f::stop));
+    Runtime.getRuntime().addShutdownHook(f.hook);
     return f;
   }
 
@@ -40,12 +42,16 @@ final class Foreground implements AutoCloseable {
   }
 
   /**
-   * Waits until the node is to be closed.
+   * Waits until the node is to be closed. An interrupt asks for that, as SIGTERM does.
    *
    * @throws CommandFailure with the reason, if it failed
    */
-  void awaitEnd() throws InterruptedException {
-    signalled.await();
+  void awaitEnd() {
+    try {
+      signalled.await();
+    } catch (InterruptedException e) {
+      // Not restored: the interrupt asks for the orderly stop that follows.
+    }
     if (!failure.isEmpty()) {
       throw new CommandFailure(failure);
     }
@@ -91,6 +97,15 @@ final class Foreground implements AutoCloseable {
       runtime.close();
     } finally {
       closed.countDown();
+      removeHook();
+    }
+  }
+
+  private void removeHook() {
+    try {
+      Runtime.getRuntime().removeShutdownHook(hook);
+    } catch (IllegalStateException e) {
+      // The JVM is shutting down, and the hook is running.
     }
   }
 }

@@ -287,7 +287,7 @@ final class GuestsTest {
         ALICE
             + "sh -c 'mkdir seen && umask 077 && echo x >seen/f && mv seen/f seen/g && cat seen/g'");
     Shell.attempt(mount, "cat seen/g");
-    Shell.run(mount, ALICE + "rm seen/g");
+    Shell.run(mount, ALICE + "sh -c 'rm seen/g && sync seen'");
 
     assertThat(teams.output("unlink", "audit home").replaceAll(" +", " "))
         .containsSubsequence(

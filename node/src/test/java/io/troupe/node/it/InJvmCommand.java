@@ -8,8 +8,6 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.PrintStream;
-import java.nio.channels.Channels;
-import java.nio.channels.Pipe;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -17,6 +15,7 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 
 /**
  * A subcommand that runs on a thread of the test's JVM and looks like a process. A JVM of its own
@@ -53,7 +52,7 @@ final class InJvmCommand extends Process {
     System.setErr(new PrintStream(new Router(System.err), true, UTF_8));
   }
 
-  /** Sends what a command's threads print to that command's pipe. */
+  /** Sends what a command's threads print to that command's output. */
   private static final class Router extends OutputStream {
     private final PrintStream original;
 
@@ -69,30 +68,46 @@ final class InJvmCommand extends Process {
     @Override
     public void write(byte[] bytes, int offset, int length) throws IOException {
       InJvmCommand command = CURRENT.get();
-      if (command != null && command.pipe.sink().isOpen()) {
-        Channels.newOutputStream(command.pipe.sink()).write(bytes, offset, length);
-      } else {
+      if (command == null || !command.output.add(bytes, offset, length)) {
         original.write(bytes, offset, length);
       }
     }
   }
 
-  private final Pipe pipe = Pipe.open();
+  /** Reports a thread's death in the command's output, as a process does. */
+  private static final class Threads extends ThreadGroup {
+    Threads() {
+      super("in-jvm-command");
+    }
+
+    @Override
+    public void uncaughtException(Thread thread, Throwable why) {
+      LoggerFactory.getLogger(InJvmCommand.class)
+          .error("thread={} event=ended", thread.getName(), why);
+    }
+  }
+
+  private final CapturedOutput output = new CapturedOutput();
   private final Thread thread;
   private final boolean isNode;
   private final AtomicBoolean isStopping = new AtomicBoolean();
   private volatile int status = 1;
 
-  private InJvmCommand(List<String> args) throws IOException {
+  private InJvmCommand(List<String> args) {
     isNode = args.getFirst().equals("node");
-    thread = Thread.ofPlatform().daemon().name(args.getFirst()).unstarted(() -> run(args));
+    thread =
+        Thread.ofPlatform()
+            .group(new Threads())
+            .daemon()
+            .name(args.getFirst())
+            .unstarted(() -> run(args));
   }
 
   static boolean canRun(List<String> args) {
     return !TestLength.isFull() && SUBCOMMANDS.contains(args.getFirst());
   }
 
-  static Process start(List<String> args) throws IOException {
+  static Process start(List<String> args) {
     InJvmCommand command = new InJvmCommand(args);
     command.thread.start();
     return command;
@@ -100,10 +115,12 @@ final class InJvmCommand extends Process {
 
   private void run(List<String> args) {
     CURRENT.set(this);
-    try (Pipe.SinkChannel _ = pipe.sink()) {
+    try {
       status = isNode ? runNode(args) : TroupeCommand.run(args.toArray(String[]::new));
     } catch (IOException e) {
       throw new AssertionError(e);
+    } finally {
+      output.end();
     }
   }
 
@@ -114,8 +131,7 @@ final class InJvmCommand extends Process {
       String[] all =
           Stream.concat(args.stream(), Stream.of("-Dtroupe.stream.directory=" + streams))
               .toArray(String[]::new);
-      int exit = TroupeCommand.run(all);
-      return isStopping.get() ? 0 : exit;
+      return TroupeCommand.run(all);
     } finally {
       Shell.run(streams.getRoot(), "rm -rf '" + streams + "'");
     }
@@ -123,7 +139,7 @@ final class InJvmCommand extends Process {
 
   @Override
   public InputStream getInputStream() {
-    return Channels.newInputStream(pipe.source());
+    return output;
   }
 
   @Override

@@ -30,7 +30,7 @@ import java.util.stream.Stream;
  */
 final class TroupeProcess implements AutoCloseable {
   private static final long READY_SECONDS = 180;
-  private static final long STOP_SECONDS = 30;
+  private static final long STOP_SECONDS = 45;
   private static final long TRAINING_SECONDS = 300;
   private static final Duration OUTPUT_LIMIT = Duration.ofSeconds(5);
   private static final String LOCAL_NODES = "-Dtroupe.tls.local-nodes=";
@@ -315,7 +315,7 @@ final class TroupeProcess implements AutoCloseable {
   public void close() {
     if (process.isAlive()) {
       killWithKeeper();
-      process.onExit().orTimeout(STOP_SECONDS, TimeUnit.SECONDS).join();
+      await(STOP_SECONDS);
     }
   }
 
@@ -330,7 +330,7 @@ final class TroupeProcess implements AutoCloseable {
       inJvm.forEach(p -> p.process.destroy());
       inJvm.forEach(TroupeProcess::close);
     } finally {
-      all.forEach(TroupeProcess::close);
+      all.stream().filter(p -> !inJvm.contains(p)).forEach(TroupeProcess::close);
     }
   }
 
