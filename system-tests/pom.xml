@@ -76,6 +76,8 @@
       <id>long</id>
       <properties>
         <skipTests>false</skipTests>
+        <!-- No other module runs beside these. -->
+        <test.classes.at.once>4</test.classes.at.once>
       </properties>
     </profile>
   </profiles>

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -147,6 +148,7 @@ final class SmokeTest {
   }
 
   @Test
+  @LongTest
   void threeMrcsBesideOne() throws IOException {
     var rows = rowsOf("replicas", "--dir", dir.toString());
 

@@ -2,12 +2,12 @@ package io.troupe.testkit;
 
 /** Consecutive seeds, from {@code first} to {@code last} inclusive. */
 record SeedRange(long first, long last) {
-  private static final int SLICES = 20;
+  private static final int SLICES = 40;
   private static final int SMALLEST_SAMPLE = 20;
 
   /**
-   * A twentieth of the seeds 1 to {@code count}, but at least 20 of them. The samples of
-   * consecutive values of {@code choice} cover all seeds.
+   * A fortieth of the seeds 1 to {@code count}, but at least 20 of them. The samples of consecutive
+   * values of {@code choice} cover all seeds.
    */
   static SeedRange sample(long count, int choice) {
     long size = Math.min(count, Math.max(SMALLEST_SAMPLE, Math.ceilDiv(count, SLICES)));

@@ -10,11 +10,11 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 final class SeedRangeTest {
   @ParameterizedTest
-  @CsvSource({"4, 4", "20, 20", "50, 20", "555, 28", "10000, 500"})
-  void twentyConsecutiveSamplesCoverExactlyTheFullRange(long count, long sampleSize) {
+  @CsvSource({"4, 4", "20, 20", "50, 20", "1111, 28", "10000, 250"})
+  void fortyConsecutiveSamplesCoverExactlyTheFullRange(long count, long sampleSize) {
     Set<Long> covered = new TreeSet<>();
 
-    for (int choice = -3; choice < 17; choice++) {
+    for (int choice = -3; choice < 37; choice++) {
       SeedRange sample = SeedRange.sample(count, choice);
       assertThat(sample.size()).isEqualTo(sampleSize);
       LongStream.rangeClosed(sample.first(), sample.last()).forEach(covered::add);

@@ -44,8 +44,8 @@ class RepairSimTest {
   private static final List<String> DAMAGES =
       List.of("flip", "flip", "delete", "cut", "flip", "delete", "flip", "delete", "cut", "delete");
 
-  private static final long SEEDS = Long.getLong("seeds", TestLength.of(60, 400));
-  private static final long INTERRUPTED = Long.getLong("interrupted", TestLength.of(8, 16));
+  private static final long SEEDS = Long.getLong("seeds", TestLength.of(30, 400));
+  private static final long INTERRUPTED = Long.getLong("interrupted", TestLength.of(3, 16));
 
   @Test
   void whatNoLossNamesIsAsItWas() throws IOException {

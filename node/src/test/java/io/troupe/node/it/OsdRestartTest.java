@@ -11,6 +11,7 @@ import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.Configuration;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -27,6 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A node is stopped or killed, and started again under an open file: nobody loses anything. */
+@LongTest
 final class OsdRestartTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int BLOCK = 40_000;
@@ -37,8 +39,8 @@ final class OsdRestartTest {
 
   @TempDir Path dir;
 
-  private TroupeProcess node(int port) throws IOException {
-    return node(TEST_JVM, "dir,mrc,osd", "--port", Integer.toString(port));
+  private TroupeProcess node(NodeHost host, int port) throws IOException {
+    return node(host, "dir,mrc,osd", "--port", Integer.toString(port));
   }
 
   private TroupeProcess node(NodeHost host, String roles, String... more) throws IOException {
@@ -104,7 +106,7 @@ final class OsdRestartTest {
   @Test
   void whatWasWrittenBeforeIsSyncedAfterIt() throws Exception {
     int port = FreePort.find();
-    try (TroupeProcess first = node(port)) {
+    try (TroupeProcess first = node(OWN_PROCESS, port)) {
       String address = "127.0.0.1:" + port;
       TroupeProcess.start("volume home", List.of("mkvol", "home", "--node", address)).close();
       try (TroupeClient troupe =
@@ -117,7 +119,7 @@ final class OsdRestartTest {
         write(file, 8, "not synced");
 
         assertThat(first.terminate()).isIn(0, 143);
-        try (TroupeProcess second = node(port)) {
+        try (TroupeProcess second = node(TEST_JVM, port)) {
           file.flush().toCompletableFuture().join(); // fails where something was lost
 
           ByteBuffer text = ByteBuffer.allocate(64);

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.troupe.fuse.estate.Server;
 import io.troupe.node.cli.TroupeCommand;
 import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
 import io.troupe.testkit.Prerequisite;
 import io.troupe.testkit.Requires;
 import io.troupe.testkit.TestLength;
@@ -41,6 +42,7 @@ import org.junit.jupiter.api.parallel.ExecutionMode;
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Execution(ExecutionMode.SAME_THREAD)
 @Requires({Prerequisite.ATTR, Prerequisite.FIO, Prerequisite.GIT, Prerequisite.SQLITE})
+@LongTest
 final class TakeOverTest {
   private static final int KILLS = Integer.getInteger("kills", TestLength.of(1, 2));
   private static final Duration LIMIT = Duration.ofSeconds(60);

@@ -2,6 +2,7 @@ package io.troupe.node.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.testkit.LongTest;
 import io.troupe.testkit.Prerequisite;
 import io.troupe.testkit.Requires;
 import java.io.IOException;
@@ -105,6 +106,7 @@ final class UpTest {
 
   /** Nothing of it has reached the disk by itself when the process ends. */
   @Test
+  @LongTest
   void losesNothingToAKillWhereMetadataDoesNotWaitForTheDisk() throws IOException {
     Path tree = SampleTree.make(dir.resolve("tree"), 100, 9);
 

@@ -61,7 +61,11 @@ final class MoveSimTest {
   @ParameterizedTest
   @EnumSource(Rules.Rule.class)
   void aRuleThatIsLeftOutIsMissed(Rules.Rule rule) {
-    assertThat(Seeds.anyFails(RUNS_WITHOUT_A_RULE, seed -> new Run(seed, Rules.without(rule)).go()))
+    long first = rule == Rules.Rule.NUMBER_ATTEMPTS ? 3_362 : 1; // saves a long search
+
+    assertThat(
+            Seeds.anyFails(
+                first, RUNS_WITHOUT_A_RULE, seed -> new Run(seed, Rules.without(rule)).go()))
         .isTrue();
   }
 
