@@ -68,7 +68,7 @@ import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
  * The way to every entity of the cluster. What is told to one whose owner is away is dropped, what
  * is asked of it fails at once with an {@link FsException} EIO: nothing is kept for an owner that
  * comes back after the sender gave up. An owner may also go while a message is on its way: who asks
- * needs a timeout.
+ * needs a timeout. A message for a group whose master is not known waits briefly for a look-up.
  */
 public final class Entities {
   /** How often the DIR is asked about volumes that it has not told of. */
@@ -77,8 +77,10 @@ public final class Entities {
   /** The members of a partition answer within some milliseconds who serves it. */
   private static final Duration SOON = Duration.ofMillis(20);
 
-  private static final Duration LOOKUP_PAUSE = Duration.ofMillis(5);
-  private static final int MASTER_LOOKUPS = 20;
+  /** How long a request waits for the master of a group to be found. */
+  private static final Duration MASTER_WAIT = Duration.ofMillis(500);
+
+  private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(2).toNanos();
 
   private final Map<EntityTypeKey<?>, ActorRef<?>> regions = new ConcurrentHashMap<>();
 
@@ -404,18 +406,20 @@ public final class Entities {
   public <R> CompletionStage<R> ask(
       OsdId osd, FileId file, Function<ActorRef<R>, ReplicaCommand> command, Duration limit) {
     CompletableFuture<Optional<NodeId>> found = new CompletableFuture<>();
-    whenKnown(() -> nodeOf(osd), found::complete);
+    long start = System.nanoTime();
+    long wait = Math.min(MASTER_WAIT.toNanos(), limit.toNanos() / 2);
+    whenKnown(() -> nodeOf(osd), found::complete, start + wait, FIRST_PAUSE_NANOS);
     return found.thenCompose(
-        master ->
-            master
-                .or(() -> anyMember(osd))
-                .<CompletionStage<R>>flatMap(
-                    node ->
-                        replicaAt(node)
-                            .map(
-                                r ->
-                                    request(r, EntityIds.replica(osd, node, file), command, limit)))
-                .orElseGet(() -> away("OSD " + osd)));
+        master -> {
+          Duration left = limit.minusNanos(Math.min(wait, System.nanoTime() - start));
+          return master
+              .or(() -> anyMember(osd))
+              .<CompletionStage<R>>flatMap(
+                  node ->
+                      replicaAt(node)
+                          .map(r -> request(r, EntityIds.replica(osd, node, file), command, left)))
+              .orElseGet(() -> away("OSD " + osd));
+        });
   }
 
   /**
@@ -424,18 +428,22 @@ public final class Entities {
    * wait, a caller that asks once, or retries rarely, would never reach it.
    */
   private void whenKnown(Supplier<Optional<NodeId>> lookUp, Consumer<Optional<NodeId>> then) {
-    whenKnown(lookUp, then, MASTER_LOOKUPS);
+    whenKnown(lookUp, then, System.nanoTime() + MASTER_WAIT.toNanos(), FIRST_PAUSE_NANOS);
   }
 
   private void whenKnown(
-      Supplier<Optional<NodeId>> lookUp, Consumer<Optional<NodeId>> then, int triesLeft) {
+      Supplier<Optional<NodeId>> lookUp,
+      Consumer<Optional<NodeId>> then,
+      long endNanos,
+      long pauseNanos) {
     Optional<NodeId> master = lookUp.get();
-    if (master.isPresent() || triesLeft == 0) {
+    long left = endNanos - System.nanoTime();
+    if (master.isPresent() || left <= 0) {
       then.accept(master);
-    } else { // not by the scheduler, whose tick is longer than the whole wait
+    } else { // not by the scheduler, whose tick is far longer than a look-up
       CompletableFuture.delayedExecutor(
-              LOOKUP_PAUSE.toNanos(), TimeUnit.NANOSECONDS, system.executionContext())
-          .execute(() -> whenKnown(lookUp, then, triesLeft - 1));
+              Math.min(pauseNanos, left), TimeUnit.NANOSECONDS, system.executionContext())
+          .execute(() -> whenKnown(lookUp, then, endNanos, 2 * pauseNanos));
     }
   }
 

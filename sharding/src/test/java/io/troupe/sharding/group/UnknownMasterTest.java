@@ -85,6 +85,16 @@ final class UnknownMasterTest {
   }
 
   @Test
+  void aMessageWaitsForTheLookUpThatItStarts() {
+    entities.masters().begin((group, members) -> entities.masters().heard(group, SELF, 1));
+    VolumeCommand command = new VolumeCommand.GetPosition(kit.system().ignoreRef());
+
+    entities.tell(PARTITION, command);
+
+    assertThat(volumes.receiveMessage(LIMIT).message()).isEqualTo(command);
+  }
+
+  @Test
   void waitsNoLongerThanItWantsTo() {
     CompletionStage<Result<Long>> answer = ask(Duration.ofMillis(100));
 
