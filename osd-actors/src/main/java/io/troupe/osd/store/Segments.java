@@ -309,7 +309,7 @@ final class Segments implements AutoCloseable {
   }
 
   private Runs takeDue() {
-    if (collected.blocks() >= mostCollected()) {
+    if (collected.blocks() >= mostCollected() || collected.runs() >= MOST_FREED) {
       return collected.take(id -> true);
     }
     return clearing.isEmpty() ? new Runs() : collected.take(this::isAllFreed);
