@@ -74,16 +74,15 @@ final class InJvmCommand extends Process {
     }
   }
 
-  /** Reports a thread's death in the command's output, as a process does. */
-  private static final class Threads extends ThreadGroup {
+  /** The group that the command's threads inherit. */
+  private final class Threads extends ThreadGroup {
     Threads() {
       super("in-jvm-command");
     }
 
     @Override
-    public void uncaughtException(Thread thread, Throwable why) {
-      LoggerFactory.getLogger(InJvmCommand.class)
-          .error("thread={} event=ended", thread.getName(), why);
+    public void uncaughtException(Thread dead, Throwable why) {
+      died(dead, why);
     }
   }
 
@@ -92,6 +91,7 @@ final class InJvmCommand extends Process {
   private final boolean isNode;
   private final AtomicBoolean isStopping = new AtomicBoolean();
   private volatile int status = 1;
+  private volatile boolean hadFatalError;
 
   private InJvmCommand(List<String> args) {
     isNode = args.getFirst().equals("node");
@@ -117,8 +117,8 @@ final class InJvmCommand extends Process {
     CURRENT.set(this);
     try {
       status = isNode ? runNode(args) : TroupeCommand.run(args.toArray(String[]::new));
-    } catch (IOException e) {
-      throw new AssertionError(e);
+    } catch (IOException | RuntimeException | Error e) {
+      died(thread, e);
     } finally {
       output.end();
     }
@@ -134,6 +134,15 @@ final class InJvmCommand extends Process {
       return TroupeCommand.run(all);
     } finally {
       Shell.run(streams.getRoot(), "rm -rf '" + streams + "'");
+    }
+  }
+
+  /** As in a process, a thread's death is logged, and an Error ends the command with status 1. */
+  private void died(Thread dead, Throwable why) {
+    LoggerFactory.getLogger(InJvmCommand.class).error("thread={} event=ended", dead.getName(), why);
+    if (why instanceof Error) {
+      hadFatalError = true;
+      destroy();
     }
   }
 
@@ -155,7 +164,7 @@ final class InJvmCommand extends Process {
   @Override
   public int waitFor() throws InterruptedException {
     thread.join();
-    return status;
+    return hadFatalError ? 1 : status;
   }
 
   @Override
@@ -163,7 +172,7 @@ final class InJvmCommand extends Process {
     if (thread.isAlive()) {
       throw new IllegalThreadStateException("the subcommand is still running");
     }
-    return status;
+    return hadFatalError ? 1 : status;
   }
 
   /**

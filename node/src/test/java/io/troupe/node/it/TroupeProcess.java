@@ -1,6 +1,7 @@
 package io.troupe.node.it;
 
 import static java.lang.foreign.ValueLayout.JAVA_INT;
+import static org.junit.jupiter.api.Assertions.assertAll;
 
 import io.troupe.testkit.Eventually;
 import java.io.BufferedReader;
@@ -326,11 +327,11 @@ final class TroupeProcess implements AutoCloseable {
   static void closeAll(List<TroupeProcess> all) {
     List<TroupeProcess> inJvm =
         all.stream().filter(p -> p.process instanceof InJvmCommand).toList();
+    inJvm.forEach(p -> p.process.destroy());
     try {
-      inJvm.forEach(p -> p.process.destroy());
-      inJvm.forEach(TroupeProcess::close);
+      assertAll(inJvm.stream().map(p -> p::close));
     } finally {
-      all.stream().filter(p -> !inJvm.contains(p)).forEach(TroupeProcess::close);
+      assertAll(all.stream().filter(p -> !inJvm.contains(p)).map(p -> p::close));
     }
   }
 
