@@ -21,8 +21,10 @@ import io.troupe.gateway.succession.Memo;
 import io.troupe.simulation.SimEvents;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.UUID;
@@ -63,6 +65,9 @@ final class DelegationSim implements SimMrc.Cluster {
 
   /** The file's owners, in the order of their commits. */
   private final List<Integer> owners = new ArrayList<>(List.of(0));
+
+  /** For each owner that a call has set, the first index in {@link #owners} that it can get. */
+  private final Map<Integer, Integer> earliestCommit = new HashMap<>();
 
   /** Holders that the MRC has stopped waiting for at some time. */
   private final Set<Long> givenUp = new HashSet<>();
@@ -280,14 +285,7 @@ final class DelegationSim implements SimMrc.Cluster {
     int value = ++values;
     long began = events.moment();
     return switch (what) {
-      case 1, 2 ->
-          changed(
-                  mount,
-                  SharedState.Kind.SET,
-                  SharedState.OWNER,
-                  value,
-                  mount.changes.setAttributes(file, AttributeChange.NONE.withUid(value)))
-              .thenAccept(r -> r.map(a -> noKernelIsBehind(mount, value)));
+      case 1, 2 -> setOwner(mount, value);
       case 3, 4, 5 ->
           mount
               .write(value)
@@ -307,14 +305,32 @@ final class DelegationSim implements SimMrc.Cluster {
     };
   }
 
-  /** An owner that a later one of the same batch has replaced was never there. */
+  private CompletionStage<?> setOwner(DelegatedMount mount, int owner) {
+    earliestCommit.put(owner, owners.size());
+    return changed(
+            mount,
+            SharedState.Kind.SET,
+            SharedState.OWNER,
+            owner,
+            mount.changes.setAttributes(file, AttributeChange.NONE.withUid(owner)))
+        .thenAccept(r -> r.map(a -> noKernelIsBehind(mount, owner)));
+  }
+
+  /**
+   * An owner that is still deferred, or was replaced within its batch, is in no commit. It is newer
+   * than all commits before its call.
+   */
+  private int position(int owner) {
+    return owners.contains(owner)
+        ? owners.lastIndexOf(owner)
+        : earliestCommit.getOrDefault(owner, -1);
+  }
+
   private Done noKernelIsBehind(DelegatedMount author, int owner) {
     int since = author.holder.isDeferred(file) ? Integer.MAX_VALUE : owners.indexOf(owner);
     for (DelegatedMount other : mounts) {
       OptionalInt shown = other.kernelOwner();
-      if (!other.equals(author)
-          && shown.isPresent()
-          && owners.lastIndexOf(shown.getAsInt()) < since) {
+      if (!other.equals(author) && shown.isPresent() && position(shown.getAsInt()) < since) {
         throw new AssertionError("a kernel shows owner " + shown + " behind " + owner);
       }
     }
