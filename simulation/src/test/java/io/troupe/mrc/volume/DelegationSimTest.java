@@ -38,7 +38,8 @@ final class DelegationSimTest {
   }
 
   @ParameterizedTest
-  @EnumSource
+  // This simulator has no OSDs. ClusterSimTest covers size recovery.
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "WAIT_FOR_SIZE_RECOVERY")
   @LongTest
   void aRuleOfMrcsThatIsLeftOutIsMissed(io.troupe.mrc.delegation.Rule rule) {
     assertThat(
