@@ -86,7 +86,9 @@ final class ExtentWriter {
       addExtent(copies.get(i), target.xlocs(), offset + range.offsetInRange(), term);
     }
     previousEnd = offset + source.byteSize();
-    if (striping.offsetInObject(previousEnd) == 0) {
+    // A small extent stays the tail even at the end of an object, so that it can carry a sync.
+    if (striping.offsetInObject(previousEnd) == 0
+        && previousLengthBytes > WriteSender.MAX_SYNCED_WRITE_BYTES) {
       buffer.sealTail();
     }
     return true;

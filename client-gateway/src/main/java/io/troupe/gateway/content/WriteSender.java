@@ -56,7 +56,7 @@ final class WriteSender {
   private static final int MIN_SPLIT_BYTES = 32 << 10;
 
   /** A larger write and its sync together might miss the deadline. */
-  private static final int MAX_SYNCED_WRITE_BYTES = 64 << 10;
+  static final int MAX_SYNCED_WRITE_BYTES = 64 << 10;
 
   private record Barrier(
       long sequence, Drain reason, long sinceNanos, CompletableFuture<Result<Done>> done) {}

@@ -37,10 +37,10 @@ final class Inlining {
     static final Limits WITHOUT_STAGING = new Limits(MAX_BLOCKS, MAX_BLOCKS, 0);
 
     /**
-     * An unaligned write of 64 KiB touches 17 blocks. With 512 KiB staged, fewer than 1 % of the
-     * syncs of a log with 4 KiB records force a segment.
+     * An unaligned write of 64 KiB touches 17 blocks. With 2 MiB staged, a log with 4 KiB records
+     * forces a segment once in 512 syncs. That takes ten times as long as another sync.
      */
-    static final Limits WITH_STAGING = new Limits(MAX_BLOCKS, 17, 128);
+    static final Limits WITH_STAGING = new Limits(MAX_BLOCKS, 17, 512);
   }
 
   /** Bounds the memory of all files of a store: unsynced inline blocks, and staged blocks. */

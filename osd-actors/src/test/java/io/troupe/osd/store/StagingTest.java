@@ -24,7 +24,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class StagingTest {
   private static final int BLOCK = BlockMap.BLOCK_BYTES;
   private static final int OBJECT = 1 << 20;
-  private static final int BUDGET = 200;
+  private static final int BUDGET = 600;
   private static final VolumeId VOLUME = new VolumeId(new UUID(7, 8));
   private static final FileId FILE = new FileId(VOLUME, 42);
   private static final ReplicaLocation LOCATION =
@@ -32,7 +32,7 @@ final class StagingTest {
 
   private final SimStore store = new SimStore(BUDGET);
   private final Random random = new Random(1);
-  private final byte[] expected = new byte[2 * OBJECT];
+  private final byte[] expected = new byte[4 * OBJECT];
   private final FileObjects file;
 
   StagingTest() throws IOException, StoreFailure {
@@ -93,16 +93,19 @@ final class StagingTest {
 
   @Test
   void aGrowingLogForcesItsSegmentInLargeStepsAndLogsEachBlockOnce() throws Exception {
-    int appends = 2 * OBJECT / BLOCK;
+    int appends = 4 * OBJECT / BLOCK;
     int commits = store.commits();
+    int forcingSyncs = 0;
 
     for (int i = 0; i < appends; i++) {
+      int forces = store.forces();
       write(i * BLOCK, BLOCK);
       sync();
+      forcingSyncs += store.forces() > forces ? 1 : 0;
     }
 
     assertThat(store.commits()).isEqualTo(commits + appends);
-    assertThat(store.forces()).isBetween(3, 4);
+    assertThat(forcingSyncs).isOne();
     assertThat(store.records().loggedBytes()).isLessThan(5L * appends * BLOCK / 4);
     assertSurvivesPowerLoss();
   }
@@ -183,7 +186,7 @@ final class StagingTest {
 
   @Test
   void allFilesTogetherStageABoundedAmount() throws Exception {
-    for (int inode = 100; inode < 130; inode++) {
+    for (int inode = 100; inode < 170; inode++) {
       FileObjects other = store.open(new FileId(VOLUME, inode));
       other.allowStaging();
       other.write(0, 0, MemorySegment.ofArray(new byte[10 * BLOCK]));
@@ -191,7 +194,7 @@ final class StagingTest {
     }
 
     assertThat(store.stagedBlocks()).isEqualTo(BUDGET);
-    assertThat(store.allocatedBlocks()).isEqualTo(300 - BUDGET);
+    assertThat(store.allocatedBlocks()).isEqualTo(700 - BUDGET);
   }
 
   @Test

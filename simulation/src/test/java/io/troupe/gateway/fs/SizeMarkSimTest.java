@@ -127,7 +127,7 @@ final class SizeMarkSimTest {
     Run run = marked();
     int before = run.cluster.mrc.commits();
 
-    run.appendAndSync(50, 16); // a write that fills an object leaves without its sync
+    run.appendAndSync(50); // some of these fill an object
 
     assertThat(run.cluster.mrc.commits() - before).isLessThanOrEqualTo(1);
   }
