@@ -131,6 +131,14 @@ public interface InodeFileSystem {
   CompletionStage<Result<Integer>> read(long handle, long offset, MemorySegment destination);
 
   /**
+   * Returns the whole content of a small file, if it has been prefetched and is still current. This
+   * counts as a read for further prefetching, and never waits.
+   */
+  default Optional<MemorySegment> prefetched(long handle) {
+    return Optional.empty();
+  }
+
+  /**
    * Writes the whole segment, or fails; after a failure the range holds old or new bytes. A mount
    * may buffer the write; the next write, flush or fsync of the file then reports a failure.
    *

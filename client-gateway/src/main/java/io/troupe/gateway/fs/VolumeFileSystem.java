@@ -651,6 +651,11 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   }
 
   @Override
+  public Optional<MemorySegment> prefetched(long handle) {
+    return prefetch.fetched(handle);
+  }
+
+  @Override
   public CompletionStage<Result<Integer>> write(
       long handle, long offset, MemorySegment source, boolean clearPrivileges) {
     return shared.writing(handle, () -> calls.write(handle, offset, source, clearPrivileges, true));

@@ -56,9 +56,7 @@ public record ContentPrefetch(
         && spare.current(holder).filter(ContentPrefetch::isSmall).isPresent()) {
       fetch(spare.group.files);
     }
-    for (SpareGroup next : opens.likelyReadAfter(spare.group)) {
-      var unused = next.answered.thenRun(() -> fetch(next.files));
-    }
+    fetchSubdirectories(spare.group);
     return spare
         .content()
         .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()))
@@ -67,6 +65,24 @@ public record ContentPrefetch(
                 content.isPresent() && isCurrent(handle, spare)
                     ? CompletableFuture.completedFuture(copy(content.get(), offset, destination))
                     : direct.get());
+  }
+
+  /** Returns the whole content if it has arrived and is current; that counts as a read. */
+  public Optional<MemorySegment> fetched(long handle) {
+    Optional<SpareOpen> spare = opens.ofHandle(handle);
+    Optional<MemorySegment> content =
+        spare
+            .flatMap(SpareOpen::content)
+            .flatMap(fetch -> fetch.getNow(Optional.empty()))
+            .filter(arrived -> isCurrent(handle, spare.orElseThrow()));
+    content.ifPresent(read -> fetchSubdirectories(spare.orElseThrow().group));
+    return content.map(MemorySegment::asReadOnly);
+  }
+
+  private void fetchSubdirectories(SpareGroup group) {
+    for (SpareGroup next : opens.likelyReadAfter(group)) {
+      var unused = next.answered.thenRun(() -> fetch(next.files));
+    }
   }
 
   private boolean isCurrent(long handle, SpareOpen spare) {

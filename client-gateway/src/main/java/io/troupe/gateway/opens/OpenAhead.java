@@ -34,8 +34,8 @@ public final class OpenAhead {
   /** Long enough for a recursive walk to return from a subdirectory. */
   static final Duration KEPT = Duration.ofSeconds(2);
 
-  /** With {@link ContentPrefetch}'s limit for a file, this bounds prefetched content to 32 MiB. */
-  private static final int MAX_SPARES = 512;
+  /** With {@link ContentPrefetch}'s limit for a file, this bounds prefetched content to 64 MiB. */
+  private static final int MAX_SPARES = 1024;
 
   /** A listing belongs to a scan if a program has taken a spare open this recently. */
   private static final long SCAN_GAP_NANOS = Duration.ofMillis(50).toNanos();

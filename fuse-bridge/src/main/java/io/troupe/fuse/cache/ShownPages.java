@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 
@@ -31,6 +32,7 @@ public final class ShownPages {
     int reads;
     int writes;
     boolean mayHavePages;
+    CompletableFuture<Void> filled = CompletableFuture.completedFuture(null);
     Optional<CompletableFuture<Void>> awaited = Optional.empty();
   }
 
@@ -54,11 +56,41 @@ public final class ShownPages {
     return isUnchanged && (!delegations.areTaken() || delegations.validNanos(a) > 0);
   }
 
-  /** Of a handle that it has, or gets. */
-  public synchronized void opened(long inode, boolean mayHavePages) {
-    OpenFile file = files.computeIfAbsent(inode, i -> new OpenFile());
-    file.handles++;
-    file.mayHavePages |= mayHavePages;
+  /** Counts a handle that the kernel has, or gets. Waits for a {@link #fill} of the file. */
+  public void opened(long inode, boolean mayHavePages) {
+    CompletableFuture<Void> filled;
+    synchronized (this) {
+      OpenFile file = files.computeIfAbsent(inode, i -> new OpenFile());
+      file.handles++;
+      file.mayHavePages |= mayHavePages;
+      filled = file.filled;
+    }
+    filled.join();
+  }
+
+  /**
+   * Replaces all pages of a file whose only handle the kernel is about to get. Without a handle no
+   * request has a page locked, so {@code store} cannot block, and other opens wait for it.
+   *
+   * @param store reads the current content and gives it to the kernel; false if it could not
+   * @return whether the pages may stay; otherwise the open must drop them
+   */
+  public boolean fill(Attributes a, BooleanSupplier store) {
+    CompletableFuture<Void> filled = new CompletableFuture<>();
+    synchronized (this) {
+      OpenFile file = files.get(a.inode());
+      if (file == null || file.handles != 1) {
+        return false;
+      }
+      file.mayHavePages = true;
+      file.filled = filled;
+    }
+    try {
+      // A recall or a truncate may have dropped the pages just before they were stored.
+      return store.getAsBoolean() && delegations.validNanos(a) > 0;
+    } finally {
+      filled.complete(null);
+    }
   }
 
   public synchronized void released(long inode) {

@@ -82,9 +82,35 @@ final class Open implements Operation {
     if (hasOld) {
       r.invalidateAttributes(r.nodeId());
     }
-    OpenOut.write(r.memory(), Request.REPLY_BODY, file.handle(), opening.enter(r, file, flags));
+    int granted = opening.enter(r, file, flags);
+    if ((granted & OpenOut.KEEP_CACHE) == 0 && OpenIn.isReadOnly(flags) && fillPages(r, file)) {
+      granted |= OpenOut.KEEP_CACHE;
+    }
+    OpenOut.write(r.memory(), Request.REPLY_BODY, file.handle(), granted);
     if (!r.reply(OpenOut.BYTES)) {
       opening.takeBack(file);
     }
+  }
+
+  /**
+   * Gives prefetched content to the kernel, which saves the READ. The kernel must know the current
+   * size, or old pages beyond the end of the file would stay.
+   */
+  private boolean fillPages(Request r, OpenedFile file) {
+    long inode = file.attributes().inode();
+    return session.caching().keepPages()
+        && session.kernel().attributes().areValid(inode)
+        && session.attributes().isWhatWasGiven(file.attributes())
+        && session
+            .kernel()
+            .pages()
+            .fill(
+                file.attributes(),
+                () ->
+                    session
+                        .fs()
+                        .prefetched(file.handle())
+                        .map(content -> r.storePages(inode, content))
+                        .orElse(false));
   }
 }

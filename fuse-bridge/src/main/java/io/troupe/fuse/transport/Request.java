@@ -12,6 +12,7 @@ import io.troupe.fuse.protocol.Opcode;
 import io.troupe.fuse.protocol.ReplyHeader;
 import io.troupe.fuse.protocol.RequestHeader;
 import io.troupe.fuse.protocol.Roots;
+import io.troupe.fuse.protocol.StoreOut;
 import io.troupe.fuse.protocol.WriteIn;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -208,6 +209,23 @@ public final class Request {
       InvalInodeOut.writeAttributesOnly(memory, REPLY_BODY, inode);
       int unused = c.send(memory.address() + REPLY, bytes, state);
     }
+  }
+
+  /**
+   * Puts the content of a small file into the page cache, before the reply is written. The kernel
+   * locks each page, so no READ or WRITE of the file may be in progress.
+   *
+   * @return whether the kernel has taken all of it
+   */
+  public boolean storePages(long inode, MemorySegment content) {
+    Channel c = channel;
+    if (c == null) {
+      return false;
+    }
+    int bytes = ReplyHeader.BYTES + StoreOut.BYTES + (int) content.byteSize();
+    ReplyHeader.write(memory, REPLY, bytes, StoreOut.CODE, 0);
+    StoreOut.write(memory, REPLY_BODY, inode, content);
+    return c.send(memory.address() + REPLY, bytes, state) == 0;
   }
 
   /** The reply, for when it is given long after the memory is needed for others. */

@@ -80,6 +80,21 @@ final class CoherentMountsTest {
     }
   }
 
+  /** A scan puts prefetched content into the page cache, over pages of an older version. */
+  @Test
+  void aScanShowsFilesThatAnotherMountHasRewritten() throws IOException {
+    List<Path> in = directory("scan");
+
+    for (int size : List.of(9000, 5000, 8192, 20_000)) {
+      String content = "(yes $i.%d || :) | head -c %d".formatted(size, size);
+      Shell.run(in.getFirst(), "for i in $(seq 10 39); do %s > $i; done".formatted(content));
+      String expected =
+          Shell.run(Path.of("/"), "for i in $(seq 10 39); do %s; done | cksum".formatted(content));
+
+      assertThat(Shell.run(in.get(1), "cat * | cksum")).isEqualTo(expected);
+    }
+  }
+
   @Test
   @Requires(Prerequisite.ACL)
   void whoIsLetInByAListIsLetInAndKeptOutAtOnce() throws IOException {

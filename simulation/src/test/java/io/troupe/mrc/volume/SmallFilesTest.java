@@ -510,6 +510,19 @@ final class SmallFilesTest {
   }
 
   @Test
+  void prefetchedContentIsOfferedForThePageCacheOnlyWhileItIsCurrent() {
+    long inode = beginScan().get(2);
+    long handle = open(reader, inode);
+    assertThat(reader.fs.prefetched(handle).orElseThrow().toArray(ValueLayout.JAVA_BYTE))
+        .hasSize(SIZE)
+        .containsOnly((byte) inode);
+
+    overwrite(other, inode, -1);
+
+    assertThat(reader.fs.prefetched(handle)).isEmpty();
+  }
+
+  @Test
   void ownWritesReplacePrefetchedContent() {
     List<Long> files = beginScan();
     long handle = open(reader, files.get(2));

@@ -1,0 +1,28 @@
+package io.troupe.fuse.protocol;
+
+import java.lang.foreign.MemorySegment;
+
+/**
+ * A notification that puts data into the page cache, {@code fuse_notify_store_out}. It follows a
+ * {@link ReplyHeader} with {@link #CODE} as error and 0 as unique.
+ *
+ * <pre>
+ *   0           8            16         20        24
+ *   | inode u64 | offset u64 | size u32 | padding | data
+ * </pre>
+ */
+public final class StoreOut {
+  public static final int BYTES = 24;
+  public static final int CODE = 4;
+
+  private StoreOut() {}
+
+  /** Writes the notification for data at the start of a file. */
+  public static void write(MemorySegment s, long at, long inode, MemorySegment data) {
+    Fields.u64(s, at, inode);
+    Fields.u64(s, at + 8, 0);
+    Fields.u32(s, at + 16, (int) data.byteSize());
+    Fields.u32(s, at + 20, 0);
+    MemorySegment.copy(data, 0, s, at + BYTES, data.byteSize());
+  }
+}

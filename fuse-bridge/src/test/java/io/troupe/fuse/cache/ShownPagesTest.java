@@ -1,0 +1,82 @@
+package io.troupe.fuse.cache;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.id.FileId;
+import io.troupe.fuse.memory.MemoryFileSystem;
+import io.troupe.fuse.transport.Notifier;
+import io.troupe.fuse.transport.PageDrops;
+import io.troupe.gateway.delegation.Delegations;
+import java.time.Duration;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.junit.jupiter.api.Test;
+
+/** When prefetched content may replace the kernel's pages. */
+final class ShownPagesTest {
+  private final Attributes file =
+      MemoryFileSystem.inline()
+          .getAttributes(FileId.ROOT_INODE)
+          .toCompletableFuture()
+          .join()
+          .orThrow();
+  private final AtomicBoolean isHeld = new AtomicBoolean(true);
+  private final ShownPages pages =
+      new ShownPages(
+          new Delegations() {
+            @Override
+            public long validNanos(Attributes attributes) {
+              return isHeld.get() ? 1 : 0;
+            }
+          },
+          new PageDrops(new Notifier()));
+
+  @Test
+  void filledPagesStayUntilTheNextRecall() {
+    pages.opened(file.inode(), false);
+
+    assertThat(pages.fill(file, () -> true)).isTrue();
+    assertThat(pages.recalled(file.inode())).isPresent();
+  }
+
+  @Test
+  void pagesAreDroppedAfterAFailedStore() {
+    pages.opened(file.inode(), false);
+
+    assertThat(pages.fill(file, () -> false)).isFalse();
+  }
+
+  @Test
+  void pagesAreDroppedIfTheFileChangesDuringTheStore() {
+    pages.opened(file.inode(), false);
+
+    assertThat(pages.fill(file, () -> isHeld.getAndSet(false))).isFalse();
+  }
+
+  @Test
+  void nothingIsStoredWhileAnotherHandleMayLockPages() {
+    pages.opened(file.inode(), false);
+    pages.opened(file.inode(), false);
+    AtomicBoolean isStored = new AtomicBoolean();
+
+    assertThat(pages.fill(file, () -> !isStored.getAndSet(true))).isFalse();
+    assertThat(isStored).isFalse();
+  }
+
+  @Test
+  void anotherOpenWaitsForTheStore() throws InterruptedException {
+    pages.opened(file.inode(), false);
+    Thread opener = new Thread(() -> pages.opened(file.inode(), false));
+
+    assertThat(pages.fill(file, () -> blocks(opener))).isTrue();
+    assertThat(opener.join(Duration.ofSeconds(10))).isTrue();
+  }
+
+  private static boolean blocks(Thread thread) {
+    thread.start();
+    while (thread.isAlive() && thread.getState() != Thread.State.WAITING) {
+      Thread.onSpinWait();
+    }
+    return thread.isAlive();
+  }
+}
