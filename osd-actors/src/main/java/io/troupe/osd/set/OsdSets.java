@@ -68,7 +68,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
   /** An OSD serves some sets, each with a cache of its own. */
   private static final int PART_OF_CACHE = 4;
 
-  private static final int INLINE_BLOCKS = 1024;
+  private static final int INLINE_BLOCKS = 4096;
 
   /** Of a file: what a sync commits is one proposal. */
   private static final int MAX_DIRTY_OBJECTS = 64;

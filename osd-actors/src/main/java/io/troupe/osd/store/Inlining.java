@@ -38,7 +38,7 @@ final class Inlining {
 
     /**
      * An unaligned write of 64 KiB touches 17 blocks. With 2 MiB staged, a log with 4 KiB records
-     * forces a segment once in 512 syncs. That takes ten times as long as another sync.
+     * forces a segment once in 512 syncs. Such a sync takes ten times as long as the others.
      */
     static final Limits WITH_STAGING = new Limits(MAX_BLOCKS, 17, 512);
   }

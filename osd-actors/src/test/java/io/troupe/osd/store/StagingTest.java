@@ -62,7 +62,7 @@ final class StagingTest {
     store.losePower();
     FileObjects reopened = store.open(FILE);
     MemorySegment found = MemorySegment.ofArray(new byte[expected.length]);
-    for (int object = 0; object < 2; object++) {
+    for (int object = 0; object < expected.length / OBJECT; object++) {
       var unused =
           reopened
               .content()
