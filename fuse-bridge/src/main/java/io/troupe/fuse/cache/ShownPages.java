@@ -1,5 +1,6 @@
 package io.troupe.fuse.cache;
 
+import io.troupe.actors.carry.CarryingThread;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.fuse.transport.PageDrops;
 import io.troupe.gateway.delegation.Delegations;
@@ -65,7 +66,10 @@ public final class ShownPages {
       file.mayHavePages |= mayHavePages;
       filled = file.filled;
     }
-    filled.join();
+    if (!filled.isDone()) {
+      CarryingThread.beforeWaiting();
+      filled.join();
+    }
   }
 
   /**
@@ -77,17 +81,23 @@ public final class ShownPages {
    */
   public boolean fill(Attributes a, BooleanSupplier store) {
     CompletableFuture<Void> filled = new CompletableFuture<>();
+    OpenFile file;
     synchronized (this) {
-      OpenFile file = files.get(a.inode());
+      file = files.get(a.inode());
       if (file == null || file.handles != 1) {
         return false;
       }
-      file.mayHavePages = true;
       file.filled = filled;
     }
     try {
-      // A recall or a truncate may have dropped the pages just before they were stored.
-      return store.getAsBoolean() && delegations.validNanos(a) > 0;
+      if (!store.getAsBoolean()) {
+        return false;
+      }
+      // Later recalls drop these pages. An earlier recall or truncate has ended the validity.
+      synchronized (this) {
+        file.mayHavePages = true;
+      }
+      return delegations.validNanos(a) > 0;
     } finally {
       filled.complete(null);
     }

@@ -105,6 +105,14 @@ final class Init implements Operation {
     return offer.filter(in -> in.minor() >= 44).isPresent();
   }
 
+  /**
+   * Whether the kernel zeroes the rest of the last page that a notification stores: from Linux
+   * 6.12. Before, a mapping could show uninitialized memory there (CVE-2024-44947).
+   */
+  boolean storesPagesSafely() {
+    return offer.filter(in -> in.minor() >= 41).isPresent();
+  }
+
   /** For people. */
   String describe() {
     return offer

@@ -99,6 +99,8 @@ final class Open implements Operation {
   private boolean fillPages(Request r, OpenedFile file) {
     long inode = file.attributes().inode();
     return session.caching().keepPages()
+        && session.caching().dropChangedPages()
+        && session.init().storesPagesSafely()
         && session.kernel().attributes().areValid(inode)
         && session.attributes().isWhatWasGiven(file.attributes())
         && session

@@ -40,6 +40,14 @@ final class ShownPagesTest {
   }
 
   @Test
+  void aRecallDuringTheStoreDoesNotHideThePagesFromTheNextOne() {
+    pages.opened(file.inode(), true);
+
+    assertThat(pages.fill(file, () -> pages.recalled(file.inode()).isPresent())).isTrue();
+    assertThat(pages.recalled(file.inode())).isPresent();
+  }
+
+  @Test
   void pagesAreDroppedAfterAFailedStore() {
     pages.opened(file.inode(), false);
 

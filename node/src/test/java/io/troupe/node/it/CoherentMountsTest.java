@@ -80,13 +80,14 @@ final class CoherentMountsTest {
     }
   }
 
-  /** A scan puts prefetched content into the page cache, over pages of an older version. */
+  /** With the same size or another one, whether the content is prefetched or read. */
   @Test
   void aScanShowsFilesThatAnotherMountHasRewritten() throws IOException {
     List<Path> in = directory("scan");
 
-    for (int size : List.of(9000, 5000, 8192, 20_000)) {
-      String content = "(yes $i.%d || :) | head -c %d".formatted(size, size);
+    int version = 0;
+    for (int size : List.of(9000, 9000, 5000, 8192)) {
+      String content = "(yes $i.%d || :) | head -c %d".formatted(++version, size);
       Shell.run(in.getFirst(), "for i in $(seq 10 39); do %s > $i; done".formatted(content));
       String expected =
           Shell.run(Path.of("/"), "for i in $(seq 10 39); do %s; done | cksum".formatted(content));
