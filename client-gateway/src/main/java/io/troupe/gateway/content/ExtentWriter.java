@@ -86,9 +86,11 @@ final class ExtentWriter {
       addExtent(copies.get(i), target.xlocs(), offset + range.offsetInRange(), term);
     }
     previousEnd = offset + source.byteSize();
-    // A small extent stays the tail even at the end of an object, so that it can carry a sync.
-    if (striping.offsetInObject(previousEnd) == 0
-        && previousLengthBytes > WriteSender.MAX_SYNCED_WRITE_BYTES) {
+    // The small rest of an object stays the tail, so that it can carry a sync.
+    boolean isSmallRest =
+        previousLengthBytes < striping.objectSizeBytes()
+            && previousLengthBytes <= WriteSender.MAX_SYNCED_WRITE_BYTES;
+    if (striping.offsetInObject(previousEnd) == 0 && !isSmallRest) {
       buffer.sealTail();
     }
     return true;
