@@ -74,13 +74,13 @@ public final class Entities {
   /** How often the DIR is asked about volumes that it has not told of. */
   private static final Duration LOOK_AGAIN = Duration.ofMillis(100);
 
-  /** The members of a partition answer within some milliseconds who serves it. */
-  private static final Duration SOON = Duration.ofMillis(20);
-
   /** How long a request waits for the master of a group to be found. */
   private static final Duration MASTER_WAIT = Duration.ofMillis(500);
 
   private static final long FIRST_PAUSE_NANOS = Duration.ofMillis(2).toNanos();
+
+  /** {@link Masters} repeats a look-up no more often than this. */
+  private static final long LONGEST_PAUSE_NANOS = Duration.ofMillis(20).toNanos();
 
   private final Map<EntityTypeKey<?>, ActorRef<?>> regions = new ConcurrentHashMap<>();
 
@@ -344,23 +344,25 @@ public final class Entities {
     return ofMaster(partition, limit, (node, left) -> ask(node, partition, command, left));
   }
 
-  /**
-   * Who serves is forgotten within seconds where nobody asks, and to look for it finds it out for
-   * the next one who does.
-   */
+  /** Waits for the master of a replicated partition, for as long as the limit allows. */
   private <R> CompletionStage<R> ofMaster(
       PartitionId partition,
       Duration limit,
       BiFunction<NodeId, Duration, CompletionStage<R>> question) {
-    Optional<NodeId> master = masterOf(partition);
-    if (master.isPresent()) {
-      return question.apply(master.get(), limit);
+    Optional<NodeId> known = masterOf(partition);
+    if (known.isPresent()) {
+      return question.apply(known.get(), limit);
     }
     boolean mayBeFound =
         registry.view().partition(partition).filter(PartitionRecord::isReplicated).isPresent();
-    return mayBeFound && limit.compareTo(SOON) > 0
-        ? later(SOON).thenCompose(waited -> ofMaster(partition, limit.minus(SOON), question))
-        : away("a master of partition " + partition);
+    return askWhenKnown(
+        () -> masterOf(partition),
+        mayBeFound ? limit.toNanos() - LONGEST_PAUSE_NANOS : 0,
+        limit,
+        (master, left) ->
+            master.isPresent()
+                ? question.apply(master.get(), left)
+                : away("a master of partition " + partition));
   }
 
   /** Asks that node's Volume of the partition. */
@@ -405,21 +407,38 @@ public final class Entities {
   /** Asks a Replica. */
   public <R> CompletionStage<R> ask(
       OsdId osd, FileId file, Function<ActorRef<R>, ReplicaCommand> command, Duration limit) {
+    return askWhenKnown(
+        () -> nodeOf(osd),
+        Math.min(MASTER_WAIT.toNanos(), limit.toNanos() / 2),
+        limit,
+        (master, left) ->
+            master
+                .or(() -> anyMember(osd))
+                .<CompletionStage<R>>flatMap(
+                    node ->
+                        replicaAt(node)
+                            .map(
+                                r -> request(r, EntityIds.replica(osd, node, file), command, left)))
+                .orElseGet(() -> away("OSD " + osd)));
+  }
+
+  /** Gives the question the result of {@link #whenKnown} and the rest of the limit. */
+  private <R> CompletionStage<R> askWhenKnown(
+      Supplier<Optional<NodeId>> lookUp,
+      long waitNanos,
+      Duration limit,
+      BiFunction<Optional<NodeId>, Duration, CompletionStage<R>> question) {
+    Optional<NodeId> known = lookUp.get();
+    if (known.isPresent() || waitNanos <= 0) {
+      return question.apply(known, limit);
+    }
     CompletableFuture<Optional<NodeId>> found = new CompletableFuture<>();
     long start = System.nanoTime();
-    long wait = Math.min(MASTER_WAIT.toNanos(), limit.toNanos() / 2);
-    whenKnown(() -> nodeOf(osd), found::complete, start + wait, FIRST_PAUSE_NANOS);
+    whenKnown(lookUp, found::complete, start + waitNanos, FIRST_PAUSE_NANOS);
     return found.thenCompose(
-        master -> {
-          Duration left = limit.minusNanos(Math.min(wait, System.nanoTime() - start));
-          return master
-              .or(() -> anyMember(osd))
-              .<CompletionStage<R>>flatMap(
-                  node ->
-                      replicaAt(node)
-                          .map(r -> request(r, EntityIds.replica(osd, node, file), command, left)))
-              .orElseGet(() -> away("OSD " + osd));
-        });
+        master ->
+            question.apply(
+                master, limit.minusNanos(Math.min(waitNanos, System.nanoTime() - start))));
   }
 
   /**
@@ -441,9 +460,10 @@ public final class Entities {
     if (master.isPresent() || left <= 0) {
       then.accept(master);
     } else { // not by the scheduler, whose tick is far longer than a look-up
+      long next = Math.min(2 * pauseNanos, LONGEST_PAUSE_NANOS);
       CompletableFuture.delayedExecutor(
               Math.min(pauseNanos, left), TimeUnit.NANOSECONDS, system.executionContext())
-          .execute(() -> whenKnown(lookUp, then, endNanos, 2 * pauseNanos));
+          .execute(() -> whenKnown(lookUp, then, endNanos, next));
     }
   }
 

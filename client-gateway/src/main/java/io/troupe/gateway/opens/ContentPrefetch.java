@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 /**
  * Prefetches the small files that were {@linkplain OpenAhead opened ahead}. The first read of one
  * file of a group fetches all of them, in one batch for each OSD, and also the groups of its
- * subdirectories. A program that only opens files, or finds them in the page cache, starts no
+ * subdirectories. An open that takes prefetched content counts as a read; other opens start no
  * fetch.
  *
  * <p>Prefetched content is served only if the client holds the same attributes of the file before

@@ -202,13 +202,8 @@ public final class Request {
    * inodes that the kernel holds for this request: it would wait for one that is on its way out.
    */
   public void invalidateAttributes(long inode) {
-    Channel c = channel;
-    if (c != null) {
-      int bytes = ReplyHeader.BYTES + InvalInodeOut.BYTES;
-      ReplyHeader.write(memory, REPLY, bytes, InvalInodeOut.CODE, 0);
-      InvalInodeOut.writeAttributesOnly(memory, REPLY_BODY, inode);
-      int unused = c.send(memory.address() + REPLY, bytes, state);
-    }
+    InvalInodeOut.writeAttributesOnly(memory, REPLY_BODY, inode);
+    boolean unused = sendNotification(InvalInodeOut.CODE, InvalInodeOut.BYTES);
   }
 
   /**
@@ -218,14 +213,15 @@ public final class Request {
    * @return whether the kernel has taken all of it
    */
   public boolean storePages(long inode, MemorySegment content) {
-    Channel c = channel;
-    if (c == null) {
-      return false;
-    }
-    int bytes = ReplyHeader.BYTES + StoreOut.BYTES + (int) content.byteSize();
-    ReplyHeader.write(memory, REPLY, bytes, StoreOut.CODE, 0);
     StoreOut.write(memory, REPLY_BODY, inode, content);
-    return c.send(memory.address() + REPLY, bytes, state) == 0;
+    return sendNotification(StoreOut.CODE, StoreOut.BYTES + (int) content.byteSize());
+  }
+
+  private boolean sendNotification(int code, int bodyBytes) {
+    Channel c = channel;
+    int bytes = ReplyHeader.BYTES + bodyBytes;
+    ReplyHeader.write(memory, REPLY, bytes, code, 0);
+    return c != null && c.send(memory.address() + REPLY, bytes, state) == 0;
   }
 
   /** The reply, for when it is given long after the memory is needed for others. */

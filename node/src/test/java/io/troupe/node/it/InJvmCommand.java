@@ -164,7 +164,7 @@ final class InJvmCommand extends Process {
   @Override
   public int waitFor() throws InterruptedException {
     thread.join();
-    return hadFatalError ? 1 : status;
+    return exitValue();
   }
 
   @Override
