@@ -502,6 +502,7 @@
             <properties>
               <!-- Most tests wait most of the time: for leases, disks and processes. -->
               <configurationParameters>
+                junit.jupiter.testclass.order.default = org.junit.jupiter.api.ClassOrderer$OrderAnnotation
                 junit.jupiter.execution.parallel.enabled = true
                 junit.jupiter.execution.parallel.mode.default = same_thread
                 junit.jupiter.execution.parallel.mode.classes.default = concurrent

@@ -14,6 +14,9 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class Seeds {
   private static final int THREADS = 2;
+  private static final int SHORT_SEARCH = 30;
+
+  private record Failure(long seed, Throwable cause) {}
 
   /** One run. Everything that it does has to follow from the seed. */
   @FunctionalInterface
@@ -34,7 +37,8 @@ public final class Seeds {
     firstFailure(seeds.first(), seeds.last(), run)
         .ifPresent(
             f -> {
-              throw f;
+              throw new AssertionError(
+                  "-Dseed=" + f.seed() + " repeats this: " + f.cause(), f.cause());
             });
     return seeds.size();
   }
@@ -62,16 +66,20 @@ public final class Seeds {
   }
 
   /**
-   * The same, beginning with a seed that is known to have failed: that is quick, and where the
-   * seeds have come to mean something else, the search goes on behind it.
+   * The same, starting at a seed that is known to fail. If a change of the simulator makes that
+   * seed pass, the search continues, and a long search prints the seed to start at next time.
    */
   public static boolean anyFails(long first, long count, Run run) {
-    return firstFailure(first, first + count - 1, run).isPresent();
+    Optional<Failure> failure = firstFailure(first, first + count - 1, run);
+    failure
+        .filter(f -> f.seed() > first + SHORT_SEARCH)
+        .ifPresent(f -> System.out.printf("start at seed %d instead of %d%n", f.seed(), first));
+    return failure.isPresent();
   }
 
-  private static Optional<AssertionError> firstFailure(long first, long last, Run run) {
+  private static Optional<Failure> firstFailure(long first, long last, Run run) {
     var next = new AtomicLong(first);
-    Queue<AssertionError> failures = new ConcurrentLinkedQueue<>();
+    Queue<Failure> failures = new ConcurrentLinkedQueue<>();
     Runnable work =
         () -> {
           for (long seed = next.getAndIncrement();
@@ -80,7 +88,7 @@ public final class Seeds {
             try {
               run.run(seed);
             } catch (Exception | AssertionError e) {
-              failures.add(new AssertionError("-Dseed=" + seed + " repeats this: " + e, e));
+              failures.add(new Failure(seed, e));
             }
           }
         };

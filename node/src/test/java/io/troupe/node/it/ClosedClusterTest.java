@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Keys as operators and strangers meet them, with real processes. */
 @Timeout(600)
+@StartsEarly
 final class ClosedClusterTest {
   private static final String TLS = "-Dtroupe.security=tls";
   private static final Duration LIMIT = Duration.ofMinutes(2);

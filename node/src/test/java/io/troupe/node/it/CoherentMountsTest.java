@@ -2,6 +2,7 @@ package io.troupe.node.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.testkit.LongTest;
 import io.troupe.testkit.Prerequisite;
 import io.troupe.testkit.Requires;
 import io.troupe.testkit.TestLength;
@@ -31,6 +32,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @RequiresMount
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @Execution(ExecutionMode.SAME_THREAD)
+@LongTest
 final class CoherentMountsTest {
   private static final int PAIRS = Integer.getInteger("pairs", TestLength.of(12, 60));
 

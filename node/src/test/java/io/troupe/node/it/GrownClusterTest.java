@@ -23,6 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
  * is missing.
  */
 @LongTest
+@StartsEarly
 final class GrownClusterTest {
   private static final Duration LIMIT = Duration.ofMinutes(2);
 

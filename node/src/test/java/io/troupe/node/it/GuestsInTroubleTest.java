@@ -18,6 +18,7 @@ import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.Prerequisite;
 import io.troupe.testkit.Requires;
+import io.troupe.testkit.TestLength;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -39,6 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 @RequiresMount
 @Timeout(900)
 @LongTest
+@StartsEarly
 final class GuestsInTroubleTest {
   private static final long MIB = 1 << 20;
 
@@ -48,7 +50,8 @@ final class GuestsInTroubleTest {
   void sixteenWritersOnFourMountsGetTheirQuotaAndNoMore() throws IOException {
     try (Teams teams = new Teams(dir)) {
       Path key = teams.key("team", "--volume home");
-      teams.output("has", "quota set home --user 0 --bytes 400MiB --files 500");
+      int quotaMib = TestLength.of(100, 400);
+      teams.output("has", "quota set home --user 0 --bytes " + quotaMib + "MiB --files 500");
       for (int i = 0; i < 4; i++) {
         teams.mount(i < 2 ? key : dir.resolve("operator.pem"));
       }
@@ -65,7 +68,7 @@ final class GuestsInTroubleTest {
           .hasSize(16)
           .allMatch(line -> line.matches("dd: error writing .*: Disk quota exceeded"));
       assertThat(Long.parseLong(Shell.run(dir, "cat m0/w*/f | wc -c").strip()))
-          .isEqualTo(399 * MIB);
+          .isEqualTo((quotaMib - 1) * MIB);
       assertThat(Shell.run(dir, "find m3/ -uid 0 | wc -l")).isEqualTo("500\n");
     }
   }

@@ -2,6 +2,7 @@ package io.troupe.node.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.testkit.LongTest;
 import io.troupe.testkit.Prerequisite;
 import io.troupe.testkit.Requires;
 import java.io.IOException;
@@ -14,6 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Calls that programs know from local file systems, through the kernel to all roles and back. */
 @RequiresMount
 @Requires(Prerequisite.PYTHON)
+@LongTest
 final class LocalCallsTest {
   @Test
   void areAnsweredAsALocalFileSystemDoes(@TempDir Path dir) throws IOException {

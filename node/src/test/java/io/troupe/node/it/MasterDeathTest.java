@@ -24,6 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @RequiresMount
 @LongTest
+@StartsEarly
 final class MasterDeathTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int MRCS = 3;

@@ -42,6 +42,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What earlier versions stored opens, whole: see {@code released/README.md}. */
+@StartsEarly
 final class ReleasedDataTest {
   private static final int LIMIT_SECONDS = 90;
 

@@ -18,6 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The newcomer's command: all roles in one process, mounted. */
 @RequiresMount
+@StartsEarly
 final class UpTest {
   @TempDir Path dir;
   private Path mount = Path.of("");

@@ -35,6 +35,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * A cluster is given a newer version node by node, while a program of the old one works with it.
  */
 @LongTest
+@StartsEarly
 final class UpgradeTest {
   private static final int NODES = 3;
   private static final Duration LIMIT = Duration.ofMinutes(2);

@@ -29,8 +29,6 @@ final class FlushSimTest {
 
   private static final long SEEDS_WITHOUT_A_RULE = 5_000;
 
-  private static final long SEEDS_OF_A_SHORT_SEARCH = 30;
-
   private static final int ALL_OSDS = SimCluster.STRIPING.width();
 
   @Test
@@ -98,7 +96,7 @@ final class FlushSimTest {
   @CsvSource({
     "COMPARE_INCARNATIONS, 4",
     "SYNC_AGAIN, 3234",
-    "TELL_WRITES_OF_A_LOSS, 187",
+    "TELL_WRITES_OF_A_LOSS, 304",
     "COUNT_WRITES_OF_THEIR_EPOCH, 2295",
     "WAIT_FOR_TRUNCATE, 2396",
     "REPORT_AGAIN, 5239",
@@ -133,18 +131,7 @@ final class FlushSimTest {
   }
 
   private static void requireMissed(String rule, long firstSeed, Seeds.Run run) {
-    Seeds.Run telling =
-        seed -> {
-          try {
-            run.run(seed);
-          } catch (AssertionError e) {
-            if (seed > firstSeed + SEEDS_OF_A_SHORT_SEARCH) {
-              System.out.printf("begin the search without %s at seed %d%n", rule, seed);
-            }
-            throw e;
-          }
-        };
-    assertThat(Seeds.anyFails(firstSeed, SEEDS_WITHOUT_A_RULE, telling))
+    assertThat(Seeds.anyFails(firstSeed, SEEDS_WITHOUT_A_RULE, run))
         .as("without the rule: " + rule)
         .isTrue();
   }
