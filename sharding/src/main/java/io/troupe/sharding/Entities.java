@@ -9,7 +9,6 @@ import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.VolumeRecord;
-import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.file.FileCommand;
@@ -491,22 +490,15 @@ public final class Entities {
   /** Asks the DIR; where another node is about to serve it, when that does. */
   public <R> CompletionStage<R> ask(
       Function<ActorRef<R>, DirectoryCommand> command, Duration limit) {
-    Optional<NodeId> node = directory();
-    if (node.isEmpty() && isDirectoryReplicated() && limit.compareTo(LOOK_AGAIN) > 0) {
-      return later(LOOK_AGAIN).thenCompose(waited -> ask(command, limit.minus(LOOK_AGAIN)));
-    }
-    return node.flatMap(n -> at(n, EntityTypes.DIRECTORY, directories))
-        .<CompletionStage<R>>map(
-            d -> request(d, EntityIds.directory(node.orElseThrow()), command, limit))
-        .orElseGet(() -> away("the node with role dir"));
-  }
-
-  private CompletionStage<Done> later(Duration pause) {
-    CompletableFuture<Done> waited = new CompletableFuture<>();
-    system
-        .scheduler()
-        .scheduleOnce(pause, () -> waited.complete(Done.DONE), system.executionContext());
-    return waited;
+    return askWhenKnown(
+        this::directory,
+        isDirectoryReplicated() ? limit.toNanos() - LOOK_AGAIN.toNanos() : 0,
+        limit,
+        (node, left) ->
+            node.flatMap(n -> at(n, EntityTypes.DIRECTORY, directories))
+                .<CompletionStage<R>>map(
+                    d -> request(d, EntityIds.directory(node.orElseThrow()), command, left))
+                .orElseGet(() -> away("the node with role dir")));
   }
 
   private static <R> CompletionStage<R> away(String who) {
