@@ -123,6 +123,20 @@ final class AccessTimes {
     look();
   }
 
+  /**
+   * Drops the pending update of an inode that the kernel has forgotten, which usually means that it
+   * was removed. Such an update cannot be deferred, and would stall the write-back of {@code rm
+   * -r}.
+   */
+  void forgotten(long inode) {
+    if (isKnowing) {
+      synchronized (this) {
+        waiting.remove(inode);
+        look();
+      }
+    }
+  }
+
   /** Those that are still to be set are not. */
   synchronized void end() {
     waiting.clear();

@@ -73,6 +73,20 @@ class AccessTimesTest {
   }
 
   @Test
+  void noUpdateIsSentForAnInodeThatTheKernelHasForgotten() {
+    Attributes forgotten = file("forgotten");
+    Attributes kept = file("kept");
+    times.read(forgotten);
+    times.read(kept);
+
+    times.forgotten(forgotten.inode());
+    aSecondPasses();
+
+    assertThat(atime(forgotten)).isEqualTo(forgotten.atime());
+    assertThat(atime(kept)).isEqualTo(FileTime.of(NOW));
+  }
+
+  @Test
   void stayWhereReadingIsToSetNone() {
     Attributes file = file("a");
 
