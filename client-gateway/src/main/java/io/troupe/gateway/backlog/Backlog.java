@@ -27,7 +27,7 @@ final class Backlog {
   private static final int MAX_CHANGES = 1_024;
 
   /** Where they do not get through, programs are to notice. */
-  private static final long MAX_AGE_NANOS = Duration.ofSeconds(1).toNanos();
+  static final long MAX_AGE_NANOS = Duration.ofSeconds(1).toNanos();
 
   private record Waiting(BacklogFile.Noted noted, List<Long> subjects, long sinceNanos) {}
 
@@ -94,13 +94,21 @@ final class Backlog {
    */
   boolean add(
       Deferred change, List<Long> subjects, boolean opens, long nanos, LongConsumer before) {
-    if (waiting.size() >= MAX_CHANGES
-        || (!waiting.isEmpty() && nanos - waiting.getFirst().sinceNanos() > MAX_AGE_NANOS)) {
+    if (isFull() || ageNanos(nanos) > MAX_AGE_NANOS) {
       return false;
     }
     Optional<BacklogFile.Noted> noted = file.add(last + 1, change, () -> before.accept(last + 1));
     noted.ifPresent(n -> enter(n, subjects, opens, nanos));
     return noted.isPresent();
+  }
+
+  boolean isFull() {
+    return waiting.size() >= MAX_CHANGES;
+  }
+
+  /** How long the oldest change has waited. */
+  long ageNanos(long nanos) {
+    return waiting.isEmpty() ? 0 : nanos - waiting.getFirst().sinceNanos();
   }
 
   int size() {

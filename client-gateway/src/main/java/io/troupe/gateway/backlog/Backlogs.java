@@ -48,8 +48,8 @@ public final class Backlogs {
   /** Longer than it is tried to take a mount over. */
   private static final Duration KEPT_OPEN = Duration.ofMinutes(2);
 
-  /** A claim, numbers, an allowance, and the change. */
-  private static final int TRIES = 4;
+  /** Room in the backlog, a claim, numbers, an allowance, and the change. */
+  private static final int TRIES = 5;
 
   /**
    * What it works with.
@@ -187,6 +187,10 @@ public final class Backlogs {
 
   private CompletionStage<Optional<Foreseen>> attempt(Wish wish, int tries) {
     Courier courier = wish.lane().courier();
+    Optional<CompletionStage<?>> room = tries > 1 ? courier.room() : Optional.empty();
+    if (room.isPresent()) {
+      return room.get().thenCompose(waited -> attempt(wish, tries - 1));
+    }
     AtomicBoolean lacksNumbers = new AtomicBoolean();
     Supplier<Optional<Forecast.Place>> places =
         () -> {

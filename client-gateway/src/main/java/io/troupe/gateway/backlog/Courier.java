@@ -117,6 +117,27 @@ final class Courier {
     return isAdded;
   }
 
+  /**
+   * Back-pressure: if the backlog is full, completes when its oldest batch is answered or overdue.
+   * A change that went to the MRC instead would wait for the whole backlog.
+   */
+  Optional<CompletionStage<?>> room() {
+    CompletableFuture<Result<Done>> over = new CompletableFuture<>();
+    long leftNanos;
+    synchronized (this) {
+      if (!backlog.isFull() || hasEnded) {
+        return Optional.empty();
+      }
+      leftNanos = Backlog.MAX_AGE_NANOS - backlog.ageNanos(around.timer().nanos());
+      if (leftNanos <= 0) {
+        return Optional.empty();
+      }
+      waiters.add(new Waiter(backlog.last() - backlog.size() + 1, over));
+    }
+    around.timer().after(Duration.ofNanos(leftNanos), () -> over.complete(Result.ok(Done.DONE)));
+    return Optional.of(over);
+  }
+
   /** To be called without a monitor. */
   void added() {
     boolean isNow;

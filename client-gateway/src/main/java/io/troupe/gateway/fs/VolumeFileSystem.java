@@ -436,7 +436,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
       long inode, long afterCookie, int maxEntries) {
     CompletionStage<Result<DirectoryPage>> page =
         names.readDirectory(inode, afterCookie, maxEntries);
-    return afterCookie > 0 ? page : page.whenComplete((first, failure) -> openAhead.listed(inode));
+    return afterCookie > 0 ? page : page.whenComplete((first, failure) -> prefetch.listed(inode));
   }
 
   @Override

@@ -56,7 +56,7 @@ public record ContentPrefetch(
         && spare.current(holder).filter(ContentPrefetch::isSmall).isPresent()) {
       fetch(spare.group.files);
     }
-    fetchSubdirectories(spare.group);
+    fetchGroups(opens.likelyReadAfter(spare.group));
     return spare
         .content()
         .orElseGet(() -> CompletableFuture.completedFuture(Optional.empty()))
@@ -75,12 +75,18 @@ public record ContentPrefetch(
             .flatMap(SpareOpen::content)
             .flatMap(fetch -> fetch.getNow(Optional.empty()))
             .filter(arrived -> isCurrent(handle, spare.orElseThrow()));
-    content.ifPresent(read -> fetchSubdirectories(spare.orElseThrow().group));
+    content.ifPresent(read -> fetchGroups(opens.likelyReadAfter(spare.orElseThrow().group)));
     return content.map(MemorySegment::asReadOnly);
   }
 
-  private void fetchSubdirectories(SpareGroup group) {
-    for (SpareGroup next : opens.likelyReadAfter(group)) {
+  /** A program has begun to list a directory. */
+  public void listed(long directory) {
+    opens.listed(directory);
+    fetchGroups(opens.likelyReadBelow(directory));
+  }
+
+  private void fetchGroups(List<SpareGroup> groups) {
+    for (SpareGroup next : groups) {
       var unused = next.answered.thenRun(() -> fetch(next.files));
     }
   }

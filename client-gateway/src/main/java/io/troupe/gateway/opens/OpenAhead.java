@@ -57,6 +57,7 @@ public final class OpenAhead {
   private final Map<Long, SpareGroup> byDirectory = new HashMap<>();
 
   private long scansUntilNanos;
+  private long readsUntilNanos;
 
   /**
    * Starts without spare opens.
@@ -71,6 +72,7 @@ public final class OpenAhead {
     this.timer = timer;
     this.isSupported = isSupported;
     this.scansUntilNanos = timer.nanos();
+    this.readsUntilNanos = scansUntilNanos;
   }
 
   /** Opens a file without truncating it. */
@@ -85,7 +87,7 @@ public final class OpenAhead {
   }
 
   /** A program has begun to list a directory. During a scan, its files are opened at once. */
-  public void listed(long directory) {
+  void listed(long directory) {
     if (!isEnabled()) {
       return;
     }
@@ -204,14 +206,33 @@ public final class OpenAhead {
 
   /** At the first read in a group, returns the groups of its subdirectories; later none. */
   synchronized List<SpareGroup> likelyReadAfter(SpareGroup group) {
+    readsUntilNanos = timer.nanos() + SCAN_GAP_NANOS;
     if (group.isRead) {
       return List.of();
     }
     group.isRead = true;
-    return group.subdirectories.stream()
-        .flatMap(directory -> Stream.ofNullable(byDirectory.get(directory)))
-        .filter(next -> !next.isOpened)
-        .toList();
+    return fetchAhead(group);
+  }
+
+  /**
+   * Returns the groups of the subdirectories if a scan that reads has entered a directory whose
+   * content was prefetched. The scan may descend before it reads any file of that directory.
+   */
+  synchronized List<SpareGroup> likelyReadBelow(long directory) {
+    SpareGroup group = byDirectory.get(directory);
+    return group != null && group.isFetchedAhead && timer.nanos() - readsUntilNanos < 0
+        ? fetchAhead(group)
+        : List.of();
+  }
+
+  private List<SpareGroup> fetchAhead(SpareGroup parent) {
+    List<SpareGroup> groups =
+        parent.subdirectories.stream()
+            .flatMap(directory -> Stream.ofNullable(byDirectory.get(directory)))
+            .filter(next -> !next.isOpened && !next.isFetchedAhead)
+            .toList();
+    groups.forEach(next -> next.isFetchedAhead = true);
+    return groups;
   }
 
   private CompletionStage<Result<Opener.Opened>> adopt(SpareOpen spare) {

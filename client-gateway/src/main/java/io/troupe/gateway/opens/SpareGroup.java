@@ -18,6 +18,9 @@ final class SpareGroup {
   boolean isOpened;
   boolean isRead;
 
+  /** Whether the content was prefetched for the sake of a parent directory. */
+  boolean isFetchedAhead;
+
   SpareGroup(long directory, List<Long> inodes, List<Long> subdirectories) {
     this.directory = directory;
     this.files = inodes.stream().map(inode -> new SpareOpen(inode, this)).toList();

@@ -455,6 +455,41 @@ final class SmallFilesTest {
   }
 
   @Test
+  void aScanThatDescendsBeforeItReadsFindsTheContentReady() {
+    List<Long> nested = nestedDirectories(7);
+    nested.subList(0, 5).forEach(inode -> enter(inode).forEach(this::readFile));
+    pass(Duration.ofMillis(10));
+    enter(nested.get(5));
+    pass(Duration.ofMillis(10));
+    reader.frames = 0;
+
+    for (long inode : enter(nested.getLast())) {
+      assertThat(readFile(inode)).hasSize(SIZE).containsOnly((byte) inode);
+    }
+
+    assertThat(reader.frames).isZero();
+  }
+
+  @Test
+  void changesThatFindTheBacklogFullWaitForRoom() {
+    reader.fs.keepBacklogsIn(new MemoryShelf(1 << 20), true);
+    directory = done(reader.fs.makeDirectory(ROOT, Name.of("own"), 0755, Caller.ROOT)).inode();
+    for (int i = 0; i < 20; i++) {
+      create(reader, "first" + i);
+    }
+    long inode = done(reader.fs.lookup(directory, Name.of("first19"))).inode();
+    pass(Duration.ofMillis(500));
+    reader.requests.clear();
+
+    for (int i = 0; i < 1_500; i++) { // no simulated time passes while changes are deferred
+      done(reader.fs.link(inode, directory, Name.of("link" + i)));
+    }
+
+    assertThat(reader.requests).doesNotContain(VolumeCommand.Link.class);
+    assertThat(done(other.fs.getAttributes(inode)).nlink()).isEqualTo(1_501);
+  }
+
+  @Test
   void aWalkThatOnlyListsOpensNothingAfterAScan() {
     List<Long> nested = nestedDirectories(6);
     nested.forEach(inode -> enter(inode).forEach(this::readFile));
