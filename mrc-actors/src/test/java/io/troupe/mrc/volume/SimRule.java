@@ -12,7 +12,7 @@ enum SimRule {
   /** Who has the lease serves only when its log has all that was ever committed. */
   RECOVER_BEFORE_SERVING(30),
   /** And only when its records have it, too. */
-  APPLY_BEFORE_SERVING(6),
+  APPLY_BEFORE_SERVING(391),
   /** A change is answered when it is committed. */
   COMMIT_BEFORE_ANSWERING(1),
   /** Committed is what more than half have on disk. */
@@ -22,9 +22,9 @@ enum SimRule {
   /** Entries are on disk before that is said. */
   KEEP_ENTRIES(2),
   /** A batch is refused when somebody else has committed since its base was read. */
-  REFUSE_BATCHES_OF_BEFORE(755),
+  REFUSE_BATCHES_OF_BEFORE(983),
   /** A Volume reads nothing while a batch of one before it may be on its way to the records. */
-  RECOVER_BEFORE_READING(371),
+  RECOVER_BEFORE_READING(1750),
   /** No file without a name goes before clients had the time to tell what they have open. */
   WAIT_FOR_OPENS(3),
   /** What takes several records is read from one state of them. */
@@ -32,7 +32,7 @@ enum SimRule {
   /** What a change came to is remembered in the same commit. */
   REMEMBER_OUTCOMES(1),
   /** What changed nothing is remembered, too, where the client had asked before. */
-  REMEMBER_WHAT_CHANGED_NOTHING(428),
+  REMEMBER_WHAT_CHANGED_NOTHING(803),
   /** A change, which may open a file, is for the Volume that its client has heard of. */
   ASK_ONE_VOLUME(37254);
 

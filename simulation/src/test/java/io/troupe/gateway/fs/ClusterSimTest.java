@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.Seeds;
 import java.io.IOException;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -12,6 +13,20 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Runs many seeds of {@link ClusterSim}. */
 final class ClusterSimTest {
+  /** By disabled rule, where the search for a failing seed would be long. */
+  private static final Map<String, Integer> KNOWN_TO_FAIL =
+      Map.of(
+          "SYNC_FOR_OTHERS",
+          84,
+          "SYNC_REWRITES",
+          196,
+          "REQUIRE_SOLE_OPENER",
+          123,
+          "DRAIN_BEFORE_CHANGE",
+          260,
+          "DRAIN_BEFORE_RECALL",
+          155);
+
   private static final long SEEDS = 10_000;
 
   @Test
@@ -78,7 +93,10 @@ final class ClusterSimTest {
   void detectsADisabledRule(String rule, Focus focus) {
     SafetyRules rules = new SafetyRules(rule);
 
-    assertThat(Seeds.anyFails(5_000, n -> run(focus.seed(n), rules))).isTrue();
+    assertThat(
+            Seeds.anyFails(
+                KNOWN_TO_FAIL.getOrDefault(rule, 1), 5_000, n -> run(focus.seed(n), rules)))
+        .isTrue();
   }
 
   private static ClusterSim.Counts run(long seed, SafetyRules rules) throws IOException {

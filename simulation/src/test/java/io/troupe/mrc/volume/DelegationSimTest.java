@@ -6,6 +6,7 @@ import io.troupe.gateway.delegation.Rule;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.Seeds;
 import java.util.EnumSet;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -19,6 +20,20 @@ final class DelegationSimTest {
   private static final Set<Rule> OF_MOUNTS = EnumSet.allOf(Rule.class);
   private static final Set<io.troupe.mrc.delegation.Rule> OF_MRCS =
       EnumSet.allOf(io.troupe.mrc.delegation.Rule.class);
+
+  /** By disabled rule, where the search for a failing seed would be long. */
+  private static final Map<String, Integer> KNOWN_TO_FAIL =
+      Map.of(
+          "REPEATS_WAIT",
+          238,
+          "SHOW_CHANGES_WHOLE",
+          478,
+          "READS_WAIT_FOR_THE_BATCH",
+          314,
+          "CLAIM_FREE_NAMES",
+          1466,
+          "MIND_CHANGES_TO_COME",
+          6971);
 
   @Test
   void noMountShowsThePast() {
@@ -44,6 +59,7 @@ final class DelegationSimTest {
   void aRuleOfMrcsThatIsLeftOutIsMissed(io.troupe.mrc.delegation.Rule rule) {
     assertThat(
             Seeds.anyFails(
+                KNOWN_TO_FAIL.getOrDefault(rule.name(), 1),
                 SEEDS,
                 seed ->
                     new DelegationSim(seed, EnumSet.complementOf(EnumSet.of(rule)), OF_MOUNTS)
@@ -58,6 +74,7 @@ final class DelegationSimTest {
   void aRuleOfMountsThatIsLeftOutIsMissed(Rule rule) {
     assertThat(
             Seeds.anyFails(
+                KNOWN_TO_FAIL.getOrDefault(rule.name(), 1),
                 SEEDS,
                 seed ->
                     new DelegationSim(seed, OF_MRCS, EnumSet.complementOf(EnumSet.of(rule))).run()))
