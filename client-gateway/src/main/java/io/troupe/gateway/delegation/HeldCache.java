@@ -21,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.LongPredicate;
+import java.util.function.LongSupplier;
 
 /**
  * What a client knows by its delegations. It holds what it has read or changed under a term, and
@@ -159,13 +160,16 @@ final class HeldCache {
 
   /**
    * As {@link #target}, for a lookup. The kernel caches a miss only under the delegation of the
-   * name, so a name that is missing from a listing is {@link #UNKNOWN} when it is asked for again.
+   * name, so a name that is missing from a listing is {@link #UNKNOWN} when it is soon asked for
+   * again.
    */
-  long lookup(long directory, Name name) {
+  long lookup(long directory, Name name, LongSupplier nanoClock) {
     long inode = target(directory, name);
     return inode == 0
             && entry(directory, name) == UNKNOWN
-            && listing(directory).filter(l -> l.missesAgain(name)).isPresent()
+            && listing(directory)
+                .filter(l -> l.missesAgain(name, nanoClock.getAsLong()))
+                .isPresent()
         ? UNKNOWN
         : inode;
   }

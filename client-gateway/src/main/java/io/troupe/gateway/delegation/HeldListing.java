@@ -5,6 +5,7 @@ import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.DirectoryCookies;
 import io.troupe.actors.volume.DirectoryPage;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.Iterator;
@@ -25,6 +26,9 @@ import java.util.function.ToLongFunction;
 final class HeldListing {
   private static final int MAX_MISSED = 32;
 
+  /** The kernel caches a miss for about this long, so rarer repeats would gain nothing. */
+  private static final long REPEAT_NANOS = Duration.ofSeconds(1).toNanos();
+
   /** Bounds the work of one search for files to open ahead. */
   private static final int MAX_EXAMINED = 512;
 
@@ -44,6 +48,7 @@ final class HeldListing {
   private final Set<Long> opened = new HashSet<>(0);
 
   private final Set<Name> missed = new HashSet<>(0);
+  private long firstMissNanos;
 
   HeldListing(long stamp, long parent, long afterCookie) {
     this.stamp = stamp;
@@ -137,15 +142,16 @@ final class HeldListing {
   }
 
   /**
-   * Notes a lookup of a name that does not exist, and returns whether it is a repeated one. A
+   * Notes a lookup of a name that does not exist, and returns whether it repeats a recent one. A
    * program that fills a directory looks names up before it creates them, which does not count.
    */
-  boolean missesAgain(Name name) {
+  boolean missesAgain(Name name, long nanos) {
     if (isBeingFilled) {
       return false;
     }
-    if (missed.size() == MAX_MISSED) {
+    if (missed.isEmpty() || missed.size() == MAX_MISSED || nanos - firstMissNanos > REPEAT_NANOS) {
       missed.clear();
+      firstMissNanos = nanos;
     }
     return !missed.add(name);
   }

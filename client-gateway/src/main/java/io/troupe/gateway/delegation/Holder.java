@@ -117,7 +117,7 @@ public final class Holder implements Delegations {
   /** Where a name leads; 0 for nowhere. */
   public OptionalLong target(long directory, Name name) {
     synchronized (cache) {
-      long inode = cache.lookup(directory, name);
+      long inode = cache.lookup(directory, name, around.timer()::nanos);
       return inode != HeldCache.UNKNOWN && leftNanos(directory) > 0
           ? OptionalLong.of(inode)
           : OptionalLong.empty();

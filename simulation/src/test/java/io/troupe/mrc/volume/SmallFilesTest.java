@@ -402,6 +402,19 @@ final class SmallFilesTest {
   }
 
   @Test
+  void aMissThatIsRepeatedOnlyAfterSecondsDoesNotAskTheMrc() {
+    list();
+
+    for (int i = 0; i < 3; i++) {
+      assertThat(result(reader.fs.lookup(directory, Name.of("no"))))
+          .isInstanceOf(Result.Failed.class);
+      pass(Duration.ofSeconds(2));
+    }
+
+    assertThat(reader.count(VolumeCommand.Lookup.class)).isZero();
+  }
+
+  @Test
   void readingAllFilesTakesTwoOpensAndTwoFrames() {
     for (long inode : inodes()) {
       assertThat(readFile(inode)).hasSize(SIZE).containsOnly((byte) inode);
