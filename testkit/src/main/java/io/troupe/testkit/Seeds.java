@@ -73,7 +73,11 @@ public final class Seeds {
     Optional<Failure> failure = firstFailure(first, first + count - 1, run);
     failure
         .filter(f -> f.seed() > first + SHORT_SEARCH)
-        .ifPresent(f -> System.out.printf("start at seed %d instead of %d%n", f.seed(), first));
+        .ifPresent(
+            f ->
+                System.out.printf(
+                    "start at seed %d instead of %d, which finds: %.100s%n",
+                    f.seed(), first, f.cause()));
     return failure.isPresent();
   }
 

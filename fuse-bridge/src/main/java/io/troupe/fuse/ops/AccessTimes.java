@@ -7,10 +7,9 @@ import io.troupe.actors.volume.AttributeChange;
 import io.troupe.gateway.fs.InodeFileSystem;
 import java.time.Duration;
 import java.time.InstantSource;
-import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 
@@ -29,6 +28,8 @@ final class AccessTimes {
   /** No read comes behind a change that lies ahead: that must not cost a commit at each open. */
   private static final long AHEAD_SECONDS = 60;
 
+  private record Sent(AttributeChange change, CompletableFuture<Void> answered) {}
+
   private final InodeFileSystem fs;
   private final InstantSource clock;
   private final Executor later;
@@ -36,7 +37,7 @@ final class AccessTimes {
   private final Map<Long, AttributeChange> waiting = new HashMap<>();
 
   /** Sent, and not answered yet. */
-  private final Map<Long, AttributeChange> sent = new HashMap<>();
+  private final Map<Long, Sent> sent = new HashMap<>();
 
   /** Whether there is anything in either: most replies need not look. */
   private volatile boolean isKnowing;
@@ -90,8 +91,10 @@ final class AccessTimes {
     }
     AttributeChange read;
     synchronized (this) {
-      AttributeChange underWay = sent.get(a.inode());
-      read = waiting.getOrDefault(a.inode(), underWay == null ? AttributeChange.NONE : underWay);
+      Sent underWay = sent.get(a.inode());
+      read =
+          waiting.getOrDefault(
+              a.inode(), underWay == null ? AttributeChange.NONE : underWay.change());
     }
     return read.atime().isPresent() && read.atime().get().compareTo(a.atime()) > 0
         ? a.withTimes(read.atime().get(), a.mtime(), a.ctime())
@@ -103,9 +106,12 @@ final class AccessTimes {
     isKnowing = !waiting.isEmpty() || !sent.isEmpty();
   }
 
-  private synchronized void answered(long inode, AttributeChange change) {
-    boolean unused = sent.remove(inode, change);
-    look();
+  private void answered(long inode, Sent update) {
+    synchronized (this) {
+      boolean unused = sent.remove(inode, update);
+      look();
+    }
+    update.answered().complete(null);
   }
 
   private static boolean isDue(Attributes a, FileTime now) {
@@ -116,25 +122,16 @@ final class AccessTimes {
             && (changed.compareTo(now) <= 0 || age >= AHEAD_SECONDS));
   }
 
-  /** Somebody sets the time by hand, after reading perhaps: that counts. */
-  synchronized void isSet(long inode) {
-    waiting.remove(inode);
-    sent.remove(inode);
-    look();
-  }
-
   /**
-   * Drops the pending update of an inode that the kernel has forgotten, which usually means that it
-   * was removed. Such an update cannot be deferred, and would stall the write-back of {@code rm
-   * -r}.
+   * A program is about to set the time itself, which replaces the pending update.
+   *
+   * @return completes when no earlier update can overwrite that time any more
    */
-  void forgotten(long inode) {
-    if (isKnowing) {
-      synchronized (this) {
-        waiting.remove(inode);
-        look();
-      }
-    }
+  synchronized CompletionStage<Void> isSet(long inode) {
+    waiting.remove(inode);
+    Sent underWay = sent.get(inode);
+    look();
+    return underWay == null ? CompletableFuture.completedFuture(null) : underWay.answered();
   }
 
   /** Those that are still to be set are not. */
@@ -143,17 +140,30 @@ final class AccessTimes {
   }
 
   private void send() {
-    List<Map.Entry<Long, AttributeChange>> all;
+    Map<Long, Sent> all = new HashMap<>();
     synchronized (this) {
       sending = false;
-      all = new ArrayList<>(waiting.entrySet());
-      sent.putAll(waiting);
+      waiting.forEach(
+          (inode, change) -> all.put(inode, new Sent(change, new CompletableFuture<>())));
+      sent.putAll(all);
       waiting.clear();
     }
-    for (Map.Entry<Long, AttributeChange> e : all) {
-      CompletionStage<Result<Attributes>> unused =
-          fs.setAttributes(e.getKey(), e.getValue())
-              .whenComplete((changed, failure) -> answered(e.getKey(), e.getValue()));
-    }
+    all.forEach(this::send);
+  }
+
+  /**
+   * Skips an inode that was removed after it was read, as by {@code rm -r}. A change of it could
+   * not be deferred, and would stall write-back until the whole backlog is flushed.
+   */
+  private void send(long inode, Sent update) {
+    var unused =
+        fs.getAttributes(inode)
+            .thenCompose(
+                found ->
+                    found instanceof Result.Ok<Attributes>(Attributes a)
+                            && (a.nlink() > 0 || !a.isDirectory())
+                        ? fs.setAttributes(inode, update.change())
+                        : CompletableFuture.completedFuture(found))
+            .whenComplete((changed, failure) -> answered(inode, update));
   }
 }

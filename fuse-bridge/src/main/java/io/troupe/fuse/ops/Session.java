@@ -93,7 +93,6 @@ final class Session {
   void forgotten(long inode) {
     pages.forgotten(inode);
     removed.forgotten(inode);
-    accessTimes.forgotten(inode);
   }
 
   /** The mount is at its end: nothing is begun any more, and nobody waits for a lock. */

@@ -37,6 +37,18 @@ final class SetAttr implements Operation {
 
   @Override
   public void handle(Request r) {
+    int valid = SetAttrIn.valid(r.memory(), r.body());
+    if ((valid & (SetAttrIn.ATIME | SetAttrIn.ATIME_NOW)) == 0) {
+      r.answer(apply(r), attributes);
+      return;
+    }
+    Memo memo = Memo.ofCall();
+    r.answer(
+        session.accessTimes().isSet(r.nodeId()).thenCompose(none -> memo.during(() -> apply(r))),
+        attributes);
+  }
+
+  private CompletionStage<Result<Attributes>> apply(Request r) {
     MemorySegment m = r.memory();
     long body = r.body();
     long inode = r.nodeId();
@@ -45,9 +57,6 @@ final class SetAttr implements Operation {
     Stranger caller = Stranger.of(r);
     boolean takesSetGid =
         kills && session.attributes().last(inode).filter(caller::takesSetGid).isPresent();
-    if ((valid & (SetAttrIn.ATIME | SetAttrIn.ATIME_NOW)) != 0) {
-      session.accessTimes().isSet(inode);
-    }
     if ((valid & SetAttrIn.SIZE) != 0) {
       CompletionStage<Result<Attributes>> cut =
           truncate(r, SetAttrIn.size(m, body), (valid & SetAttrIn.HANDLE) != 0);
@@ -57,27 +66,22 @@ final class SetAttr implements Operation {
       } else if (kills) {
         cut = cut.thenCompose(done -> withoutPrivileges(done, caller));
       }
-      r.answer(cut, attributes);
-    } else if ((valid & CHANGES) != 0 || kills) {
-      AttributeChange change = change(m, body, valid, takesSetGid);
-      r.answer(
-          session
-              .fs()
-              .setAttributes(inode, change)
-              .thenApply(
-                  changed ->
-                      session.removed().answer(inode, changed, kept -> change(kept, change))),
-          attributes);
-    } else {
-      // chown(2) to nobody: like each, it takes privileges away.
-      r.answer(
-          session
-              .fs()
-              .getAttributes(inode)
-              .thenCompose(found -> withoutPrivileges(found, caller))
-              .thenApply(found -> session.removed().answer(inode, found, Result::ok)),
-          attributes);
+      return cut;
     }
+    if ((valid & CHANGES) != 0 || kills) {
+      AttributeChange change = change(m, body, valid, takesSetGid);
+      return session
+          .fs()
+          .setAttributes(inode, change)
+          .thenApply(
+              changed -> session.removed().answer(inode, changed, kept -> change(kept, change)));
+    }
+    // chown(2) to nobody: like each, it takes privileges away.
+    return session
+        .fs()
+        .getAttributes(inode)
+        .thenCompose(found -> withoutPrivileges(found, caller))
+        .thenApply(found -> session.removed().answer(inode, found, Result::ok));
   }
 
   private Result<Attributes> change(Attributes kept, AttributeChange change) {

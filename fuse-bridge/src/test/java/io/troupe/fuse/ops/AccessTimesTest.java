@@ -11,6 +11,7 @@ import io.troupe.fuse.memory.MemoryFileSystem;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Queue;
+import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 
 class AccessTimesTest {
@@ -73,17 +74,45 @@ class AccessTimesTest {
   }
 
   @Test
-  void noUpdateIsSentForAnInodeThatTheKernelHasForgotten() {
-    Attributes forgotten = file("forgotten");
-    Attributes kept = file("kept");
-    times.read(forgotten);
-    times.read(kept);
+  void noChangeIsSentForARemovedFile() {
+    Queue<Runnable> calls = new ArrayDeque<>();
+    MemoryFileSystem slow = MemoryFileSystem.on(calls::add);
+    var made = slow.makeNode(1, Name.of("f"), 0100644, 0, new Caller(5, 6));
+    var unused = slow.unlink(1, Name.of("f"));
+    runAll(calls);
+    new AccessTimes(slow, () -> NOW, later::add, true)
+        .read(made.toCompletableFuture().join().orThrow());
 
-    times.forgotten(forgotten.inode());
     aSecondPasses();
 
-    assertThat(atime(forgotten)).isEqualTo(forgotten.atime());
-    assertThat(atime(kept)).isEqualTo(FileTime.of(NOW));
+    assertThat(runAll(calls)).as("only the read of its attributes").isOne();
+  }
+
+  @Test
+  void settingTheTimeWaitsForAnUpdateThatIsUnderWay() {
+    Queue<Runnable> calls = new ArrayDeque<>();
+    MemoryFileSystem slow = MemoryFileSystem.on(calls::add);
+    AccessTimes updates = new AccessTimes(slow, () -> NOW, later::add, true);
+    var made = slow.makeNode(1, Name.of("f"), 0100644, 0, new Caller(5, 6));
+    runAll(calls);
+    Attributes file = made.toCompletableFuture().join().orThrow();
+    updates.read(file);
+    aSecondPasses();
+
+    CompletionStage<Void> mayBeSet = updates.isSet(file.inode());
+
+    assertThat(mayBeSet).isNotDone();
+    runAll(calls);
+    assertThat(mayBeSet).isCompleted();
+  }
+
+  /** Returns the number of calls, including those that the first ones cause. */
+  private static int runAll(Queue<Runnable> calls) {
+    int count = 0;
+    for (; !calls.isEmpty(); count++) {
+      calls.remove().run();
+    }
+    return count;
   }
 
   @Test
