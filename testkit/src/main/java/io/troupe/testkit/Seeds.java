@@ -73,11 +73,8 @@ public final class Seeds {
     Optional<Failure> failure = firstFailure(first, first + count - 1, run);
     failure
         .filter(f -> f.seed() > first + SHORT_SEARCH)
-        .ifPresent(
-            f ->
-                System.out.printf(
-                    "start at seed %d instead of %d, which finds: %.100s%n",
-                    f.seed(), first, f.cause()));
+        .map(f -> "start at seed %d, not %d, to find %.100s".formatted(f.seed(), first, f.cause()))
+        .ifPresent(System.out::println);
     return failure.isPresent();
   }
 

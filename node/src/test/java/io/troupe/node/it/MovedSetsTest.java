@@ -52,10 +52,15 @@ final class MovedSetsTest {
         assertThat(first.output()).as("status %d", status).contains("event=closed unbroken=true");
         application.await(40);
         TroupeProcess back = cluster.osd(TEST_JVM, osds.indexOf(first));
-        Eventually.holds(
-            "the one that is back serves something, too",
-            LIMIT,
-            () -> served(back) == 1 || application.hasEnded());
+        osds.add(back);
+        try {
+          Eventually.holds(
+              "the restarted OSD serves a set",
+              LIMIT,
+              () -> served(back) == 1 || application.hasEnded());
+        } catch (AssertionError e) {
+          throw new AssertionError("logs: " + osds.stream().map(TroupeProcess::output).toList(), e);
+        }
         application.await(40);
 
         application.check();
