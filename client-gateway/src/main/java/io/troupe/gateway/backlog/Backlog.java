@@ -27,7 +27,7 @@ final class Backlog {
   private static final int MAX_CHANGES = 1_024;
 
   /** Where they do not get through, programs are to notice. */
-  static final long MAX_AGE_NANOS = Duration.ofSeconds(1).toNanos();
+  private static final long MAX_AGE_NANOS = Duration.ofSeconds(1).toNanos();
 
   private record Waiting(BacklogFile.Noted noted, List<Long> subjects, long sinceNanos) {}
 
@@ -94,7 +94,7 @@ final class Backlog {
    */
   boolean add(
       Deferred change, List<Long> subjects, boolean opens, long nanos, LongConsumer before) {
-    if (isFull() || ageNanos(nanos) > MAX_AGE_NANOS) {
+    if (isFull() || nanosUntilOverdue(nanos) < 0) {
       return false;
     }
     Optional<BacklogFile.Noted> noted = file.add(last + 1, change, () -> before.accept(last + 1));
@@ -106,9 +106,14 @@ final class Backlog {
     return waiting.size() >= MAX_CHANGES;
   }
 
-  /** How long the oldest change has waited. */
-  long ageNanos(long nanos) {
-    return waiting.isEmpty() ? 0 : nanos - waiting.getFirst().sinceNanos();
+  /** The time until the oldest change is overdue; negative once it is. */
+  long nanosUntilOverdue(long nanos) {
+    return MAX_AGE_NANOS - (waiting.isEmpty() ? 0 : nanos - waiting.getFirst().sinceNanos());
+  }
+
+  /** The number of the oldest change. The backlog must not be empty. */
+  long first() {
+    return waiting.getFirst().noted().number();
   }
 
   int size() {
@@ -126,7 +131,7 @@ final class Backlog {
 
   /** Whether the MRC has all up to that number. */
   boolean isTaken(long number) {
-    return waiting.isEmpty() || waiting.getFirst().noted().number() > number;
+    return waiting.isEmpty() || first() > number;
   }
 
   /** Those that are open, and not counted. */
@@ -152,7 +157,7 @@ final class Backlog {
     if (underWay.isPresent() || waiting.isEmpty()) {
       return Optional.empty();
     }
-    long first = waiting.getFirst().noted().number();
+    long first = first();
     List<Deferred> changes =
         waiting.stream().limit(VolumeCommand.MAX_HANDED_OVER).map(w -> w.noted().change()).toList();
     Map<Long, Long> opens = new HashMap<>(open);

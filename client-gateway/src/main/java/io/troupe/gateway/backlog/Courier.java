@@ -122,17 +122,18 @@ final class Courier {
    * A change that went to the MRC instead would wait for the whole backlog.
    */
   Optional<CompletionStage<?>> room() {
-    CompletableFuture<Result<Done>> over = new CompletableFuture<>();
+    CompletableFuture<Result<Done>> over;
     long leftNanos;
     synchronized (this) {
       if (!backlog.isFull() || hasEnded) {
         return Optional.empty();
       }
-      leftNanos = Backlog.MAX_AGE_NANOS - backlog.ageNanos(around.timer().nanos());
+      leftNanos = backlog.nanosUntilOverdue(around.timer().nanos());
       if (leftNanos <= 0) {
         return Optional.empty();
       }
-      waiters.add(new Waiter(backlog.last() - backlog.size() + 1, over));
+      over = new CompletableFuture<>();
+      waiters.add(new Waiter(backlog.first(), over));
     }
     around.timer().after(Duration.ofNanos(leftNanos), () -> over.complete(Result.ok(Done.DONE)));
     return Optional.of(over);

@@ -211,7 +211,7 @@ public final class OpenAhead {
       return List.of();
     }
     group.isRead = true;
-    return fetchAhead(group);
+    return selectForPrefetch(group);
   }
 
   /**
@@ -221,11 +221,11 @@ public final class OpenAhead {
   synchronized List<SpareGroup> likelyReadBelow(long directory) {
     SpareGroup group = byDirectory.get(directory);
     return group != null && group.isFetchedAhead && timer.nanos() - readsUntilNanos < 0
-        ? fetchAhead(group)
+        ? selectForPrefetch(group)
         : List.of();
   }
 
-  private List<SpareGroup> fetchAhead(SpareGroup parent) {
+  private List<SpareGroup> selectForPrefetch(SpareGroup parent) {
     List<SpareGroup> groups =
         parent.subdirectories.stream()
             .flatMap(directory -> Stream.ofNullable(byDirectory.get(directory)))
