@@ -73,6 +73,9 @@ final class Masterships {
   /** When the processes of nodes began. */
   private final Map<NodeId, Instant> began = new HashMap<>();
 
+  /** The start time of each node's process, if that start was a restart. */
+  private final Map<NodeId, Instant> restarted = new HashMap<>();
+
   private Instant nextAt;
 
   Masterships(Duration pace, Instant now) {
@@ -102,12 +105,21 @@ final class Masterships {
     }
   }
 
-  /** A node that was started anew has left what it had for no other reason. */
+  /**
+   * Records the start time of a node's process. A restart explains why the node lost its
+   * partitions, so the balance may return them at once. A node that keeps restarting has to wait
+   * for their cooldown, because each of its crashes would cost another failover.
+   */
   void began(NodeId node, Instant at) {
     Instant before = began.put(node, at);
-    if (before != null && !before.equals(at)) {
-      left.values().removeIf(l -> l.master().equals(node));
+    if (before == null || before.equals(at)) {
+      return;
     }
+    Instant previousRestart = restarted.put(node, at);
+    if (previousRestart == null || at.isAfter(previousRestart.plus(RESTS))) {
+      rests.keySet().removeIf(partition -> hasLeft(partition, node));
+    }
+    left.values().removeIf(l -> l.master().equals(node));
   }
 
   /** What masters told lately. */

@@ -15,6 +15,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Random;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -150,6 +151,34 @@ final class MastershipsTest {
       second(alone);
     }
     assertThat(masters).containsEntry(partition(0), node(0));
+  }
+
+  @Test
+  void aRestartedNodeGetsItsPartitionBackUnlessItKeepsRestarting() {
+    Map<NodeId, Long> alone = Map.of(node(1), 1L, node(2), 1L);
+    masters.put(partition(0), node(1));
+    masterships.began(node(0), Instant.EPOCH);
+    assertThat(masterAfter(40, alone)).as("the balance starts a cooldown").isEqualTo(node(0));
+
+    restartFirstNode(alone);
+    assertThat(masterAfter(40, alone)).isEqualTo(node(0));
+
+    restartFirstNode(alone);
+    assertThat(masterAfter(500, alone)).isEqualTo(node(1));
+    assertThat(masterAfter(140, alone)).isEqualTo(node(0));
+  }
+
+  private void restartFirstNode(Map<NodeId, Long> alone) {
+    masters.put(partition(0), node(1));
+    second(alone);
+    masterships.began(node(0), now);
+  }
+
+  private NodeId masterAfter(int seconds, Map<NodeId, Long> alone) {
+    for (int s = 0; s < seconds; s++) {
+      second(alone);
+    }
+    return Objects.requireNonNull(masters.get(partition(0)));
   }
 
   @Test
