@@ -7,7 +7,9 @@ import io.troupe.actors.volume.AttributeChange;
 import io.troupe.gateway.fs.InodeFileSystem;
 import java.time.Duration;
 import java.time.InstantSource;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -140,15 +142,26 @@ final class AccessTimes {
   }
 
   private void send() {
-    Map<Long, Sent> all = new HashMap<>();
+    List<Runnable> starts = new ArrayList<>();
     synchronized (this) {
       sending = false;
       waiting.forEach(
-          (inode, change) -> all.put(inode, new Sent(change, new CompletableFuture<>())));
-      sent.putAll(all);
+          (inode, change) -> {
+            Sent update = new Sent(change, new CompletableFuture<>());
+            Sent earlier = sent.put(inode, update);
+            starts.add(
+                earlier == null
+                    ? () -> send(inode, update)
+                    : () -> sendAfter(earlier, inode, update));
+          });
       waiting.clear();
     }
-    all.forEach(this::send);
+    starts.forEach(Runnable::run);
+  }
+
+  /** Keeps an inode's updates in order, so that {@link #isSet} need only wait for the last. */
+  private void sendAfter(Sent earlier, long inode, Sent update) {
+    var unused = earlier.answered().thenRun(() -> send(inode, update));
   }
 
   /**

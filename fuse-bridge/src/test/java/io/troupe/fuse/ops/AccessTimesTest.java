@@ -8,10 +8,12 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.fuse.memory.MemoryFileSystem;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 
 class AccessTimesTest {
@@ -103,6 +105,28 @@ class AccessTimesTest {
 
     assertThat(mayBeSet).isNotDone();
     runAll(calls);
+    assertThat(mayBeSet).isCompleted();
+  }
+
+  @Test
+  void aSecondUpdateOfAnInodeWaitsForTheFirst() {
+    Queue<Runnable> calls = new ArrayDeque<>();
+    MemoryFileSystem slow = MemoryFileSystem.on(calls::add);
+    AtomicReference<Instant> now = new AtomicReference<>(NOW);
+    AccessTimes updates = new AccessTimes(slow, now::get, later::add, true);
+    var made = slow.makeNode(1, Name.of("f"), 0100644, 0, new Caller(5, 6));
+    runAll(calls);
+    Attributes file = made.toCompletableFuture().join().orThrow();
+    updates.read(file);
+    aSecondPasses();
+    now.set(NOW.plus(Duration.ofDays(2)));
+
+    assertThat(updates.read(file)).isTrue();
+    aSecondPasses();
+
+    assertThat(calls).as("the first update's call").hasSize(1);
+    CompletionStage<Void> mayBeSet = updates.isSet(file.inode());
+    assertThat(runAll(calls)).as("a read and a change for each update").isEqualTo(4);
     assertThat(mayBeSet).isCompleted();
   }
 
