@@ -1,5 +1,6 @@
 package io.troupe.fuse;
 
+import org.junit.jupiter.params.ParameterizedTest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -589,5 +590,21 @@ class MountedOperationsTest {
   void reportsSpace() throws IOException {
     assertThat(Files.getFileStore(d).getTotalSpace()).isEqualTo(1L << 36);
     assertThat(Shell.run(d, "stat -f -c '%l' .")).isEqualTo("255");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {":", "touch -d 2020-01-01 f"})
+  void tarArchivesDataThatWasJustWrittenIntoAHole(String restoreTime) throws IOException {
+    String archived =
+        Shell.run(
+            Files.createTempDirectory(d, "sparse"),
+            """
+            set -e; truncate -s 8M f; %1$s; test $(stat -c %%b f) = 0
+            printf data | dd of=f bs=1M seek=2 conv=notrunc,fsync status=none; %1$s
+            tar --sparse -cf - f | tar -xOf - | tr -d '\\0'
+            """
+                .formatted(restoreTime));
+
+    assertThat(archived).isEqualTo("data");
   }
 }

@@ -13,13 +13,12 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How much space files take, which only their OSDs know. They are asked when the kernel asks for
- * the attributes of a file that may have holes worth knowing: after a change, and not again for two
- * seconds, in which what is written behind its end counts in full. Until it is known the kernel
- * gets such attributes for no longer than one use. While an OSD is silent, nobody else waits for it
- * for some seconds: files take what their size says.
+ * Caches the allocated size of large files, which only their OSDs know. For two seconds after a
+ * query, a changed file gets an estimate: the cached value plus its growth. An estimate is never
+ * zero, because GNU tar archives a file without blocks as one hole and does not read it.
  *
- * <p>Files share slots: what is lost costs one more question.
+ * <p>The kernel may not cache attributes whose allocated size is unknown. After an OSD has timed
+ * out, files count as fully allocated for some seconds. A slot collision costs one more query.
  */
 final class SpaceTaken {
   /** Smaller files take what their size says. */
@@ -36,9 +35,18 @@ final class SpaceTaken {
       long inode,
       long sizeBytes,
       FileTime mtime,
+      FileTime ctime,
       long allocatedBytes,
       long askedMillis,
-      boolean certain) {}
+      boolean certain) {
+    /** Compares the ctime too, because a writer can restore the mtime. */
+    boolean isExactFor(Attributes a) {
+      return certain
+          && sizeBytes == a.sizeBytes()
+          && mtime.equals(a.mtime())
+          && ctime.equals(a.ctime());
+    }
+  }
 
   private final InodeFileSystem fs;
   private final InstantSource clock;
@@ -61,9 +69,9 @@ final class SpaceTaken {
     }
     Known k = slots.getAcquire(slot(a.inode()));
     if (k != null && k.inode() == a.inode()) {
-      boolean same = k.certain() && k.sizeBytes() == a.sizeBytes() && k.mtime().equals(a.mtime());
-      if (same || clock.millis() - k.askedMillis() < ENOUGH_MILLIS) {
-        return OptionalLong.of(k.allocatedBytes() + Math.max(0, a.sizeBytes() - k.sizeBytes()));
+      long bytes = k.allocatedBytes() + Math.max(0, a.sizeBytes() - k.sizeBytes());
+      if (k.isExactFor(a) || (bytes > 0 && clock.millis() - k.askedMillis() < ENOUGH_MILLIS)) {
+        return OptionalLong.of(bytes);
       }
     }
     return clock.millis() < silentUntilMillis
@@ -87,7 +95,7 @@ final class SpaceTaken {
               long bytes = taken instanceof Result.Ok<Long>(Long b) ? b : a.sizeBytes();
               slots.setRelease(
                   slot(a.inode()),
-                  new Known(a.inode(), a.sizeBytes(), a.mtime(), bytes, now, certain));
+                  new Known(a.inode(), a.sizeBytes(), a.mtime(), a.ctime(), bytes, now, certain));
               return found;
             });
   }
