@@ -1,5 +1,7 @@
 package io.troupe.gateway.client;
 
+import io.troupe.actors.directory.DirectoryView;
+import java.util.Optional;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.session.SessionEvent;
@@ -124,12 +126,15 @@ final class Guest implements Remote {
   }
 
   @Override
-  public String whyNot() {
-    return key.whyRefused(entrances.last())
-        .orElse(
-            "no node answers at "
-                + entrances.told()
-                + "; is one running there, and one with role dir?");
+  public Diagnosis diagnose() {
+    Optional<String> listening =
+        entrances.inTurn(DirectoryView.EMPTY).stream().filter(Remote::listens).findFirst();
+    String silent =
+        "no node answers at " + entrances.told() + "; is one running there, and one with role dir?";
+    return listening
+        .flatMap(key::whyRefused)
+        .map(refusal -> new Diagnosis(refusal, false))
+        .orElseGet(() -> new Diagnosis(silent, listening.isPresent()));
   }
 
   @Override

@@ -1,5 +1,7 @@
 package io.troupe.gateway.client;
 
+import java.util.stream.Stream;
+import java.net.Inet4Address;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.DirectoryView;
@@ -49,6 +51,9 @@ final class Outside implements Remote {
   /** The newest comes last. Earlier ones still have timers and requests under way for a while. */
   private final List<ActorSystem<?>> systems = new ArrayList<>();
 
+  /** Artery answers only under a node's own {@code --host}, which is usually an IP address. */
+  private final List<String> aliases;
+
   private boolean renewing;
   private boolean closed;
 
@@ -56,7 +61,9 @@ final class Outside implements Remote {
     this.entrances = entrances;
     this.key = key;
     this.settings = settings;
-    ActorSystem<?> first = start(entrances.inTurn(DirectoryView.EMPTY));
+    List<String> named = entrances.inTurn(DirectoryView.EMPTY);
+    this.aliases = named.stream().flatMap(node -> byIpAddress(node).stream()).toList();
+    ActorSystem<?> first = start(named);
     systems.add(first);
     this.port =
         new OutsidePort(
@@ -130,7 +137,9 @@ final class Outside implements Remote {
 
   /** Whichever node answers; the one that did last has some time to do so. */
   private CompletionStage<ActorRef<RelayCommand>> find(ActorSystem<?> system) {
-    return FirstAnswer.of(entrances.inTurn(port.view()), HEAD_START, node -> entrance(system, node))
+    List<String> nodes =
+        Stream.concat(entrances.inTurn(port.view()).stream(), aliases.stream()).distinct().toList();
+    return FirstAnswer.of(nodes, HEAD_START, node -> entrance(system, node))
         .thenApply(
             found -> {
               String before = entrances.last();
@@ -157,23 +166,46 @@ final class Outside implements Remote {
   }
 
   @Override
-  public String whyNot() {
+  public Diagnosis diagnose() {
     String none = "no node answers at " + entrances.told();
-    String address = entrances.last();
+    String address =
+        entrances.inTurn(DirectoryView.EMPTY).stream()
+            .filter(Remote::listens)
+            .findFirst()
+            .orElseGet(entrances::last);
     InetSocketAddress socket = ClusterNode.socket(address);
     if (socket.isUnresolved()) {
-      return none + ": the name has no address";
+      return new Diagnosis(none + ": the name has no address", false);
     }
     return switch (Door.knock(socket).toCompletableFuture().join()) {
-      case REFUSED -> none + "; is one running there?";
-      case NONE -> none + ": no way leads there";
+      case REFUSED -> new Diagnosis(none + "; is one running there?", false);
+      case NONE -> new Diagnosis(none + ": the host is unreachable", false);
       case OPENED -> {
-        Optional<String> waitsFor = Waiting.ask(system(), address).toCompletableFuture().join();
+        Optional<String> waitsFor =
+            Stream.concat(Stream.of(address), byIpAddress(address).stream())
+                .flatMap(node -> Waiting.ask(system(), node).toCompletableFuture().join().stream())
+                .findFirst();
         Optional<String> refused =
             waitsFor.isPresent() ? Optional.empty() : key.whyRefused(address);
-        yield refused.orElseGet(() -> none + whySilent(waitsFor, host(List.of(address))));
+        yield new Diagnosis(
+            refused.orElseGet(() -> none + whySilent(waitsFor, host(List.of(address)))),
+            refused.isEmpty() && waitsFor.orElse("").isEmpty());
       }
     };
+  }
+
+  /** The same node by its IPv4 address, if {@code node} has a host name that resolves to one. */
+  private static Optional<String> byIpAddress(String node) {
+    InetSocketAddress socket = ClusterNode.socket(node);
+    return socket.getAddress() instanceof Inet4Address ip
+        ? Optional.of(ip.getHostAddress() + ":" + socket.getPort()).filter(n -> !n.equals(node))
+        : Optional.empty();
+  }
+
+  /** A slow start must not count as silence, or the first tick would replace the ActorSystem. */
+  @Override
+  public void connected() {
+    heard(true);
   }
 
   /**
@@ -192,7 +224,8 @@ final class Outside implements Remote {
                     : " yet: it waits for " + what)
         .orElseGet(
             () ->
-                (", though a process listens there: it may be of another version, or cannot connect"
+                (", though a process listens there: its --host may differ from that address, it"
+                        + " may be of another release, or it cannot connect"
                         + " back to this client at %s (troupe.gateway.client-host)")
                     .formatted(client));
   }
@@ -222,7 +255,7 @@ final class Outside implements Remote {
   private void renew(Consumer<ActorSystem<?>> renewed) {
     try {
       Optional<String> there =
-          entrances.inTurn(port.view()).stream().filter(Outside::listens).findFirst();
+          entrances.inTurn(port.view()).stream().filter(Remote::listens).findFirst();
       if (there.isPresent()) {
         ActorSystem<?> next = start(List.of(there.get()));
         if (port.moveTo(next, link(next)).toCompletableFuture().join() && takeOver(next)) {
@@ -240,12 +273,6 @@ final class Outside implements Remote {
         renewing = false;
       }
     }
-  }
-
-  private static boolean listens(String node) {
-    InetSocketAddress socket = ClusterNode.socket(node);
-    return !socket.isUnresolved()
-        && Door.knock(socket).toCompletableFuture().join() == Door.Answer.OPENED;
   }
 
   private synchronized boolean takeOver(ActorSystem<?> next) {

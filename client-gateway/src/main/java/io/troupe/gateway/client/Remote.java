@@ -1,5 +1,9 @@
 package io.troupe.gateway.client;
 
+import io.troupe.sharding.downing.Door;
+import java.net.InetSocketAddress;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import com.typesafe.config.Config;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.errors.Errno;
@@ -23,7 +27,10 @@ import org.slf4j.LoggerFactory;
 
 /** A client's way to the cluster from outside. Thread-safe. */
 sealed interface Remote extends AutoCloseable permits Outside, Guest {
-  Duration CONNECT_LIMIT = Duration.ofSeconds(10);
+  /** How long a client tries to connect before it checks whether more time can help. */
+  Duration CONNECT_ROUND = Duration.ofSeconds(10);
+
+  int REQUESTS_PER_ROUND = 10;
 
   /** Before others are asked, too, than the node that has answered last. */
   Duration HEAD_START = Duration.ofSeconds(1);
@@ -32,8 +39,7 @@ sealed interface Remote extends AutoCloseable permits Outside, Guest {
    * Finds a node.
    *
    * @param addresses of nodes, with commas between them
-   * @throws FsException EIO where none of them answers within 10 s, EACCES for a key that cannot be
-   *     used
+   * @throws FsException as {@link TroupeClient#connect(String, Config)}
    */
   static Remote connect(String addresses, Config config, GatewaySettings settings) {
     Entrances entrances = new Entrances(addresses);
@@ -61,20 +67,20 @@ sealed interface Remote extends AutoCloseable permits Outside, Guest {
       AtomicBoolean hasAsked = new AtomicBoolean();
       // The node that serves the directory may die with the question; another one follows soon.
       connected =
-          FirstAnswer.await(
+          awaitAnswer(
               () ->
                   hasAsked.getAndSet(true) && yields && key.isOutdated(config, told)
                       ? CompletableFuture.completedStage(false)
                       : remote.port().refresh().thenApply(view -> true),
-              HEAD_START,
-              CONNECT_LIMIT);
+              remote::diagnose,
+              CONNECT_ROUND,
+              settings.metadataTimeout());
       if (!connected) {
         return Optional.empty();
       }
+      remote.connected();
       key.keepFresh(remote.port()::view);
       return Optional.of(remote);
-    } catch (ExecutionException | TimeoutException e) {
-      throw new FsException(Errno.EIO, remote.whyNot());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new FsException(Errno.EINTR, "interrupted while connecting to " + entrances.told());
@@ -84,6 +90,40 @@ sealed interface Remote extends AutoCloseable permits Outside, Guest {
         remote.system().terminate();
       }
     }
+  }
+
+  /** Repeats a request for one round, and up to {@code limit} while the cause may be load. */
+  static <T> T awaitAnswer(
+      Supplier<CompletionStage<T>> request,
+      Supplier<Diagnosis> diagnose,
+      Duration round,
+      Duration limit)
+      throws InterruptedException {
+    for (Duration waited = round; ; waited = waited.plus(round)) {
+      try {
+        return FirstAnswer.await(request, round.dividedBy(REQUESTS_PER_ROUND), round);
+      } catch (ExecutionException | TimeoutException e) {
+        Diagnosis diagnosis = diagnose.get();
+        if (!diagnosis.mayBeLoad()) {
+          throw new FsException(Errno.EIO, diagnosis.message());
+        }
+        if (waited.compareTo(limit) >= 0) {
+          throw new FsException(
+              Errno.EIO,
+              "%s (waited %d s; on an overloaded machine, raise troupe.gateway.metadata-timeout)"
+                  .formatted(diagnosis.message(), waited.toSeconds()));
+        }
+        LoggerFactory.getLogger(Remote.class)
+            .warn("event=still-connecting waited={}s limit={}s", waited.toSeconds(), limit.toSeconds());
+      }
+    }
+  }
+
+  /** Whether a process accepts connections at {@code host:port}; blocks for up to a second. */
+  static boolean listens(String node) {
+    InetSocketAddress socket = ClusterNode.socket(node);
+    return !socket.isUnresolved()
+        && Door.knock(socket).toCompletableFuture().join() == Door.Answer.OPENED;
   }
 
   /** Waits for one that was told to end. */
@@ -102,8 +142,18 @@ sealed interface Remote extends AutoCloseable permits Outside, Guest {
   /** The one that is of use now. */
   ActorSystem<?> system();
 
-  /** Why no node answers, for people; takes some seconds. */
-  String whyNot();
+  /**
+   * Why no node answers.
+   *
+   * @param mayBeLoad a node listens and has given no reason, so either side may just be slow
+   */
+  record Diagnosis(String message, boolean mayBeLoad) {}
+
+  /** Probes the nodes; blocks for some seconds. */
+  Diagnosis diagnose();
+
+  /** Called after the cluster's first answer. */
+  default void connected() {}
 
   /**
    * Called every second or so: learns what is new of the cluster, and finds out whether it listens.

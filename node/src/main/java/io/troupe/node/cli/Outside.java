@@ -15,6 +15,7 @@ import java.util.function.Supplier;
 final class Outside implements AutoCloseable {
   private static final long LIMIT_SECONDS = 60;
   private static final long ATTEMPT_SECONDS = 5;
+  private static final String NO_ANSWER = "no answer within " + LIMIT_SECONDS + " s";
 
   private final TroupeAdmin admin;
   private final Optional<TroupeClient> client;
@@ -52,7 +53,8 @@ final class Outside implements AutoCloseable {
     try {
       return await(stage, LIMIT_SECONDS);
     } catch (TimeoutException e) {
-      throw silent(e);
+      throw new CommandFailure(
+          NO_ANSWER + "; the request may still take effect, so check before you repeat it", e);
     }
   }
 
@@ -66,14 +68,10 @@ final class Outside implements AutoCloseable {
         return await(question.get(), ATTEMPT_SECONDS);
       } catch (TimeoutException e) {
         if (waited >= LIMIT_SECONDS) {
-          throw silent(e);
+          throw new CommandFailure(NO_ANSWER, e);
         }
       }
     }
-  }
-
-  private static CommandFailure silent(TimeoutException e) {
-    return new CommandFailure("no answer within " + LIMIT_SECONDS + " s", e);
   }
 
   private static <T> T await(CompletionStage<T> stage, long seconds)

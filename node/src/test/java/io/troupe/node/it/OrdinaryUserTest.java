@@ -88,11 +88,11 @@ final class OrdinaryUserTest {
             .formatted(Path.of("../bin/troupe").toAbsolutePath(), JAR, OWNER));
   }
 
-  /** Root gets the key of another user's node from its data directory. */
+  /** Root gets the key of another user's node from its data directory, and may use a host name. */
   private List<String> rootOwners(int port) {
     try (TroupeClient client =
         TroupeClient.connect(
-            "127.0.0.1:" + port,
+            "localhost:" + port,
             ConfigFactory.parseFile(dir.resolve("home/data/troupe/access.conf").toFile()))) {
       return client.volumes().toCompletableFuture().join().stream()
           .map(v -> v.name() + " " + v.policy().rootUid() + ":" + v.policy().rootGid())
