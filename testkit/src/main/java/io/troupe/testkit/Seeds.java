@@ -71,6 +71,11 @@ public final class Seeds {
    */
   public static boolean anyFails(long first, long count, Run run) {
     Optional<Failure> failure = firstFailure(first, first + count - 1, run);
+    if (failure.isPresent()
+        && failure.get().cause() instanceof Error e
+        && !(e instanceof AssertionError)) {
+      throw e; // a broken JVM is no detection
+    }
     failure
         .filter(f -> f.seed() > first + SHORT_SEARCH)
         .map(f -> "start at seed %d, not %d, to find %.100s".formatted(f.seed(), first, f.cause()))
@@ -88,7 +93,7 @@ public final class Seeds {
               seed = next.getAndIncrement()) {
             try {
               run.run(seed);
-            } catch (Exception | AssertionError e) {
+            } catch (Exception | Error e) {
               failures.add(new Failure(seed, e));
             }
           }

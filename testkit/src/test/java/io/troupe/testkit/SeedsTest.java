@@ -31,4 +31,15 @@ class SeedsTest {
     assertThat(Seeds.anyFails(50, seed -> assertThat(seed).isLessThan(40))).isTrue();
     assertThat(Seeds.anyFails(50, seed -> assertThat(seed).isPositive())).isFalse();
   }
+
+  @Test
+  void anErrorIsNeitherAPassNorADetection() {
+    Seeds.Run overflows =
+        seed -> {
+          throw new StackOverflowError();
+        };
+
+    assertThatThrownBy(() -> Seeds.each(20, overflows)).hasMessageContaining("repeats this");
+    assertThatThrownBy(() -> Seeds.anyFails(20, overflows)).isInstanceOf(StackOverflowError.class);
+  }
 }

@@ -1,5 +1,7 @@
 package io.troupe.gateway.fs;
 
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.testkit.LongTest;
@@ -75,10 +77,20 @@ final class ClusterSimTest {
     "RECOVER_JOURNAL, NEW_FILES, 1",
     "WAIT_FOR_SIZE_RECOVERY, DYING_LOGGERS, 1"
   })
-  void detectsADisabledRule(String rule, Focus focus, int firstSeed) {
+  void detectsADisabledRule(String rule, Focus focus, int firstSeed) throws IOException {
     SafetyRules rules = new SafetyRules(rule);
+    Set<Long> failed = ConcurrentHashMap.newKeySet();
+    Seeds.Run withoutRule =
+        n -> {
+          failed.add(n);
+          run(focus.seed(n), rules);
+          failed.remove(n);
+        };
 
-    assertThat(Seeds.anyFails(firstSeed, 5_000, n -> run(focus.seed(n), rules))).isTrue();
+    assertThat(Seeds.anyFails(firstSeed, 5_000, withoutRule)).isTrue();
+    for (long n : failed) { // the control: only the missing rule may cause the failure
+      run(focus.seed(n), SafetyRules.ALL);
+    }
   }
 
   private static ClusterSim.Counts run(long seed, SafetyRules rules) throws IOException {

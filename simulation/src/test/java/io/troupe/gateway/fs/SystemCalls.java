@@ -43,6 +43,10 @@ final class SystemCalls {
   /** The answers for a file that has been deleted. */
   private static final Set<Errno> GONE = EnumSet.of(Errno.ENOENT, Errno.ESTALE, Errno.EBADF);
 
+  /** The errors that each call checks itself. Any other error needs a fault to explain it. */
+  private static final Set<Errno> ANSWERS =
+      EnumSet.of(Errno.ENOENT, Errno.ESTALE, Errno.EBADF, Errno.EEXIST);
+
   /**
    * An open file.
    *
@@ -77,8 +81,8 @@ final class SystemCalls {
     return result -> {
       events.trace(mount, what, "->", result);
       try {
-        if (result instanceof Result.Failed<T> f && f.errno() == Errno.EIO) {
-          checkFailure(ownedFile(), false, result);
+        if (result instanceof Result.Failed<T> f && !ANSWERS.contains(f.errno())) {
+          checkFailure(result);
         }
         reply.accept(result);
       } catch (AssertionError e) {
@@ -86,6 +90,11 @@ final class SystemCalls {
       }
       cluster.returned(result);
     };
+  }
+
+  /** Checks that the faults so far explain the failure of a call that no deletion can excuse. */
+  private void checkFailure(Result<?> result) {
+    checkFailure(ownedFile(), false, result);
   }
 
   /** Checks that a call on a file failed for a reason that the faults so far allow. */
@@ -128,7 +137,7 @@ final class SystemCalls {
     if (result instanceof Result.Ok<OpenedFile>(OpenedFile file)) {
       long inode = file.attributes().inode();
       mount.opened(file.handle(), inode);
-      checkSize(file.attributes(), began);
+      checkSize(file.attributes(), began, false); // an open waits for the size recovery
       Handle handle = new Handle(file.handle(), inode, began, new ArrayList<>());
       pause.accept(() -> then.accept(Optional.of(handle)));
     } else {
@@ -327,8 +336,12 @@ final class SystemCalls {
   }
 
   private void checkSize(Attributes a, long since) {
+    checkSize(a, since, promises.mayShowOldSize.contains(a.inode()));
+  }
+
+  private void checkSize(Attributes a, long since, boolean mayBeOld) {
     if (a.isRegular() && !isDeleted(a.inode())) {
-      long atMost = promises.mayShowOldSize.contains(a.inode()) ? Long.MAX_VALUE : a.sizeBytes();
+      long atMost = mayBeOld ? Long.MAX_VALUE : a.sizeBytes();
       promises.content(a.inode()).checkSizeSeen(a.sizeBytes(), atMost, since, mount.number);
     }
   }
@@ -345,7 +358,7 @@ final class SystemCalls {
           return fs.setAttributes(ownedFile(), AttributeChange.NONE.withUid(uid));
         },
         (Result<Attributes> result) -> {
-          checkFailure(ownedFile(), false, result);
+          checkFailure(result);
           if (result instanceof Result.Ok<Attributes>) {
             attempts.element().accept(SharedState.DONE);
             promises.owner.ended(change, true);
@@ -361,11 +374,13 @@ final class SystemCalls {
     return promises.names.begin(mount.toString(), new SharedState.Op(kind, place, value));
   }
 
-  private static void answer(Consumer<Integer> history, Result<?> result, Errno refusal) {
+  private void answer(Consumer<Integer> history, Result<?> result, Errno refusal) {
     if (!(result instanceof Result.Failed<?> f)) {
       history.accept(SharedState.DONE);
     } else if (f.errno() == refusal) {
       history.accept(SharedState.REFUSED);
+    } else {
+      checkFailure(result);
     }
   }
 
@@ -383,6 +398,8 @@ final class SystemCalls {
           } else {
             if (isMissing(result)) {
               history.accept(0);
+            } else {
+              checkFailure(result);
             }
             pause.accept(() -> then.accept(OptionalLong.empty()));
           }
@@ -445,7 +462,7 @@ final class SystemCalls {
                   if (result instanceof Result.Ok<OpenedFile>(OpenedFile opened)) {
                     promises.created(file, opened.attributes().inode());
                   } else if (!file.creation().atRisk) {
-                    checkFailure(ownedFile(), false, result);
+                    checkFailure(result);
                   }
                   opened(result, began, then);
                 }));
@@ -461,6 +478,8 @@ final class SystemCalls {
             checkSmall(file, Optional.of(a), began);
           } else if (isMissing(result)) {
             checkSmall(file, Optional.empty(), began);
+          } else {
+            checkFailure(result);
           }
           pause.accept(then);
         });
@@ -481,6 +500,7 @@ final class SystemCalls {
         "list",
         fs -> fs.readDirectory(cluster.directory, 0, 1_000),
         (Result<DirectoryPage> result) -> {
+          checkFailure(result);
           if (result instanceof Result.Ok<DirectoryPage>(DirectoryPage page) && page.last()) {
             Map<Name, Attributes> listed = new HashMap<>();
             page.entries().forEach(entry -> listed.put(entry.name(), entry.attributes()));
@@ -498,6 +518,7 @@ final class SystemCalls {
         "fsync of the directory",
         fs -> fs.fsyncDirectory(cluster.directory),
         (Result<Done> result) -> {
+          checkFailure(result);
           if (result instanceof Result.Ok<Done>) {
             promises.syncedDirectory(mount, began);
           }

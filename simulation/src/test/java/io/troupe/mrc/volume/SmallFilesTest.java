@@ -297,14 +297,14 @@ final class SmallFilesTest {
     for (int i = 0; i < 20; i++) { // write-back begins after some changes in a row
       create(reader, "first" + i);
     }
-    pass(Duration.ofMillis(100));
+    pass(Duration.ofMillis(200));
     reader.frames = 0;
     reader.syncs = 0;
 
     for (int i = 0; i < 100; i++) {
       create(reader, "new" + i);
     }
-    pass(Duration.ofMillis(100));
+    pass(Duration.ofMillis(200)); // longer than the backlog's flush delay
 
     assertThat(reader.frames).isBetween(1, 5);
     assertThat(reader.syncs).isZero();
