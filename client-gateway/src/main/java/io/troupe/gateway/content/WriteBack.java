@@ -1,5 +1,6 @@
 package io.troupe.gateway.content;
 
+import io.troupe.gateway.succession.Succession.RollbackListener;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -52,6 +53,7 @@ public final class WriteBack {
   private boolean isLingerTimerSet;
 
   private volatile Optional<WriteJournal> journal = Optional.empty();
+  private volatile RollbackListener rollbacks = (inode, current) -> {};
   private volatile boolean isEnabled;
   private volatile boolean hasEnded;
 
@@ -82,6 +84,15 @@ public final class WriteBack {
     journal = memory.journalIn(file);
     journal.ifPresent(content.rewrites()::keepIn);
     isEnabled = buffers && journal.isPresent();
+  }
+
+  public void onRollback(RollbackListener listener) {
+    rollbacks = listener;
+  }
+
+  /** Reports that the file's size or modification time may have gone back. */
+  public void rolledBack(OpenInode open) {
+    rollbacks.rolledBack(open.file().inode(), open.content()::written);
   }
 
   // ---- writes

@@ -288,6 +288,7 @@ final class WriteSender {
     buffer
         .oldest()
         .ifPresent(e -> content.bufferDiscarded(extents.truncateEpoch(), e.sizeBeforeBytes));
+    shared.rolledBack(open); // while the journal entries still limit the size at a takeover
     for (Extent extent : buffer.discard()) {
       extents.release(extent);
       cause.ifPresentOrElse(f -> lost(extent.copy, f.errno(), f.detail()), extent.copy::close);

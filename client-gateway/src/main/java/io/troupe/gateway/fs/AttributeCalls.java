@@ -1,5 +1,6 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.gateway.content.WriteBack;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
@@ -21,7 +22,7 @@ import java.util.function.Supplier;
  * here of the files that are open.
  */
 record AttributeCalls(
-    HeldReads reads, ChangeCalls changes, Handles files, FileContent content, Flush flush) {
+    HeldReads reads, ChangeCalls changes, Handles files, FileContent content, Flush flush, WriteBack writeBack) {
   CompletionStage<Result<Attributes>> overlaid(Supplier<CompletionStage<Result<Attributes>>> ask) {
     return files.overlaid(ask, (attributes, overlay) -> overlay.apply(attributes));
   }
@@ -45,7 +46,7 @@ record AttributeCalls(
     // In turn with reports of the file: one that was begun before must not undo the time, or take a
     // privilege away that is set after the writes, behind our back.
     Supplier<CompletionStage<Result<Attributes>>> set =
-        () -> flush.inTurn(open, () -> ask(open.content(), inode, change, memo));
+        () -> flush.inTurn(open, () -> ask(open, inode, change, memo));
     // After the loss of a term, a later time would be taken for a write by another client.
     return change.mtime().filter(open::hasBufferedWritesBefore).isPresent()
         ? open.afterDrain(Drain.CHANGE, set)
@@ -53,7 +54,8 @@ record AttributeCalls(
   }
 
   private CompletionStage<Result<Attributes>> ask(
-      KnownContent known, long inode, AttributeChange change, Memo memo) {
+      OpenInode open, long inode, AttributeChange change, Memo memo) {
+    KnownContent known = open.content();
     if (change.mode().isPresent()) {
       known.modeIsSet();
     }
@@ -66,6 +68,7 @@ record AttributeCalls(
                     a -> {
                       if (change.mtime().isPresent()) {
                         known.timesSet(a, writes);
+writeBack.rolledBack(open);
                       }
                       return known.overlay(a);
                     }));

@@ -1,5 +1,6 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.gateway.content.WriteBack;
 import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.delegation.Term;
 import io.troupe.actors.directory.Protocol;
@@ -57,6 +58,7 @@ record TakeOver(
     ClientLocks locks,
     Backlogs backlogs,
     Optional<BacklogShelf> shelf,
+    WriteBack writeBack,
     WriteRecovery recovery,
     Optional<JournalStore> journals)
     implements Succession {
@@ -159,6 +161,11 @@ record TakeOver(
   @Override
   public Optional<Written> written(long handle) {
     return Optional.ofNullable(files.ofHandle(handle)).map(open -> open.content().written());
+  }
+
+  @Override
+  public void onRollback(RollbackListener listener) {
+    writeBack.onRollback(listener);
   }
 
   @Override

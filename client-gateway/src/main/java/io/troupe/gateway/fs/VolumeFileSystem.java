@@ -248,7 +248,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             retry.timer(),
             () -> cluster.view().protocol() >= Protocol.BULK_TRANSFERS && !cluster.isLimited());
     this.prefetch = new ContentPrefetch(volume, openAhead, files, holder, io, retry.timer());
-    this.attributes = new AttributeCalls(reads, changes, files, content, flush);
+    this.attributes = new AttributeCalls(reads, changes, files, content, flush, writeBack);
     this.copies =
         new RangeCopies(cluster, mrc, files, attributes, flush, retry.timer(), this.clock);
     this.shared = new SharedContent(holder, files, attributes, flush);
@@ -328,6 +328,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             locks,
             backlogs,
             shelf,
+            writeBack,
             recovery,
             journals));
   }

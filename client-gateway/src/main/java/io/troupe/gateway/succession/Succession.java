@@ -1,5 +1,6 @@
 package io.troupe.gateway.succession;
 
+import java.util.function.Supplier;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.locks.Lock;
 import java.util.List;
@@ -17,7 +18,27 @@ public interface Succession {
   record Identity(long holder, String session) {}
 
   /** How far a client has written to a file, and when. */
-  record Written(int truncateEpoch, long sizeBytes, FileTime mtime) {}
+  record Written(int truncateEpoch, long sizeBytes, FileTime mtime) {
+    /** Limits the size and the time to those of {@code current}, within one truncate epoch. */
+    public Written atMost(Written current) {
+      return truncateEpoch != current.truncateEpoch
+          ? this
+          : new Written(
+              truncateEpoch,
+              Math.min(sizeBytes, current.sizeBytes),
+              mtime.compareTo(current.mtime) < 0 ? mtime : current.mtime);
+    }
+  }
+
+  /**
+   * Learns that a file's size or time has gone back, because buffered writes were discarded or a
+   * program set the time. A takeover would otherwise restore the recorded values.
+   */
+  @FunctionalInterface
+  interface RollbackListener {
+    /** Must not block. Read {@code current} under the lock that orders the file's records. */
+    void rolledBack(long inode, Supplier<Written> current);
+  }
 
   /** A handle of the process before. */
   record Inherited(long handle, long inode, Optional<Written> written) {}
@@ -38,6 +59,9 @@ public interface Succession {
    * MRC has confirmed, because the MRC can lose it until an fsync.
    */
   Optional<Written> written(long handle);
+
+  /** Sets the listener that corrects earlier results of {@link #written}. */
+  default void onRollback(RollbackListener listener) {}
 
   /**
    * Goes on for a client that is dead: its handles and locks are this one's, and then the MRCs wait

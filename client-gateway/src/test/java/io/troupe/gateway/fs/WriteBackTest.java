@@ -320,6 +320,20 @@ final class WriteBackTest {
   }
 
   @Test
+  void theNextProcessLearnsTheSizeWithoutDiscardedWrites() {
+    List<Long> sizes = new ArrayList<>();
+    writeBack.onRollback((inode, current) -> sizes.add(current.get().sizeBytes()));
+    assertThat(write(0, 10, 1)).isCompleted();
+    await(open.drain(Drain.SYNC)).orThrow();
+    refusal = Optional.of(Errno.ENOSPC);
+
+    assertThat(write(10, 20, 2)).isCompleted();
+    sim.run();
+
+    assertThat(sizes).containsExactly(10L);
+  }
+
+  @Test
   void afterALostTermTheWritesOfAnotherClientStay() {
     refusal = Optional.of(Errno.ETIMEDOUT);
     assertThat(write(0, OBJECT, 1)).isCompleted();

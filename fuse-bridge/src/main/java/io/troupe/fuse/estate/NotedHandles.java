@@ -1,9 +1,13 @@
 package io.troupe.fuse.estate;
 
+import java.util.concurrent.TimeUnit;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.HashSet;
+import java.util.Set;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.gateway.succession.Succession;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -39,14 +43,20 @@ public final class NotedHandles {
 
   private final Slots slots;
   private final Map<Long, Integer> byHandle = new HashMap<>();
+  private final Map<Long, Set<Integer>> byInode = new HashMap<>();
 
   NotedHandles(Slots slots) {
     this.slots = slots;
-    slots.ofKind(KIND).forEach(slot -> byHandle.put(slots.word(slot, 0), slot));
+    slots.ofKind(KIND).forEach(this::index);
+  }
+
+  private void index(int slot) {
+    byHandle.put(slots.word(slot, 0), slot);
+    byInode.computeIfAbsent(slots.word(slot, 1), inode -> HashSet.newHashSet(1)).add(slot);
   }
 
   public synchronized void opened(long handle, long inode, boolean readWrite, long request) {
-    byHandle.put(handle, slots.add(KIND, handle, inode, readWrite ? 1 : 0, request));
+    index(slots.add(KIND, handle, inode, readWrite ? 1 : 0, request));
   }
 
   /**
@@ -62,7 +72,9 @@ public final class NotedHandles {
       if (slots.word(slot, EPOCH) != w.truncateEpoch() + 1L) {
         slots.set(slot, EPOCH, 0); // no size counts with another epoch than its own
       }
-      slots.set(slot, MTIME, ChronoUnit.NANOS.between(Instant.EPOCH, w.mtime().toInstant()));
+      // The conversion saturates, because a program can set any time.
+      Duration mtime = Duration.ofSeconds(w.mtime().seconds(), w.mtime().nanos());
+      slots.set(slot, MTIME, TimeUnit.NANOSECONDS.convert(mtime));
       slots.set(slot, SIZE, w.sizeBytes());
       slots.set(slot, EPOCH, w.truncateEpoch() + 1L);
     }
@@ -78,10 +90,18 @@ public final class NotedHandles {
       return;
     }
     Succession.Inherited closing = handle(slot).file();
-    for (int other : byHandle.values()) {
-      if (slots.word(other, 1) == closing.inode() && isBehind(handle(other).file(), closing)) {
+    for (int other : byInode.getOrDefault(closing.inode(), Set.of())) {
+      if (isBehind(handle(other).file(), closing)) {
         written(slots.word(other, 0), closing::written);
       }
+    }
+  }
+
+  /** Limits what all handles of a file have recorded to its current size and time. */
+  public synchronized void rollBack(long inode, Supplier<Succession.Written> current) {
+    for (int slot : byInode.getOrDefault(inode, Set.of())) {
+      Succession.Inherited file = handle(slot).file();
+      written(file.handle(), () -> file.written().map(w -> w.atMost(current.get())));
     }
   }
 
@@ -93,6 +113,12 @@ public final class NotedHandles {
   public synchronized void released(long handle) {
     Integer slot = byHandle.remove(handle);
     if (slot != null) {
+      long inode = slots.word(slot, 1);
+      Set<Integer> ofFile = Objects.requireNonNull(byInode.get(inode));
+      ofFile.remove(slot);
+      if (ofFile.isEmpty()) {
+        byInode.remove(inode);
+      }
       slots.remove(slot);
     }
   }

@@ -47,6 +47,7 @@ final class Bequest {
   void begin(Estate estate) {
     Succession client = fs.succession().orElseThrow();
     estate.identity(client.identity());
+    client.onRollback(estate.handles()::rollBack);
     kept = Optional.of(new Kept(estate, client));
   }
 
@@ -54,8 +55,9 @@ final class Bequest {
   List<NotedHandles.Handle> takeOver(Estate estate) throws InterruptedException {
     List<NotedHandles.Handle> handles = estate.handles().all();
     List<Succession.Inherited> files = handles.stream().map(NotedHandles.Handle::file).toList();
-    List<Long> lost =
-        fs.succession().orElseThrow().takeOver(estate.identity(), files, estate.locks().all());
+    Succession client = fs.succession().orElseThrow();
+    client.onRollback(estate.handles()::rollBack); // the takeover itself can discard writes
+    List<Long> lost = client.takeOver(estate.identity(), files, estate.locks().all());
     if (!lost.isEmpty()) {
       LOG.warn(
           "files={} event=not-opened-again effect=\"who has them open gets EBADF\"", lost.size());

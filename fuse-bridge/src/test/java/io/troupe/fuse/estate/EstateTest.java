@@ -83,6 +83,28 @@ final class EstateTest {
   }
 
   @Test
+  void aRollbackLimitsEveryWriterOfTheFile() {
+    Optional<Succession.Written> before =
+        Optional.of(new Succession.Written(0, 9000, new FileTime(50, 0)));
+    Succession.Written after = new Succession.Written(0, 100, new FileTime(20, 0));
+    for (long handle = 1; handle <= 3; handle++) {
+      first.handles().opened(handle, handle < 3 ? 100 : 200, true, 2 * handle);
+      first.handles().written(handle, () -> before);
+    }
+    first.handles().opened(4, 100, false, 8);
+
+    first.handles().rollBack(100, () -> after);
+
+    assertThat(next().handles().all())
+        .extracting(NotedHandles.Handle::file)
+        .containsExactlyInAnyOrder(
+            new Succession.Inherited(1, 100, Optional.of(after)),
+            new Succession.Inherited(2, 100, Optional.of(after)),
+            new Succession.Inherited(3, 200, before),
+            new Succession.Inherited(4, 100, Optional.empty()));
+  }
+
+  @Test
   void hasLocksAsTheyAreSplit() {
     first.locks().locked(100, new Lock(OWNER, 1, true, 0, 99, 42));
     first.locks().locked(200, new Lock(OWNER, 2, false, 0, 9, 42));

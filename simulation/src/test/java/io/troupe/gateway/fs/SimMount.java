@@ -1,5 +1,6 @@
 package io.troupe.gateway.fs;
 
+import java.util.function.Supplier;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.VolumeId;
@@ -126,6 +127,7 @@ final class SimMount implements OuterCache {
       if (kind == Kind.DEFERRING && cluster.scenario.defersAtOnce()) {
         succession().backlogs().begin(shelf, 0);
       }
+      succession().onRollback(SimMount.this::rollBack);
       ports.after(REPORT_INTERVAL, this::report);
     }
 
@@ -258,6 +260,14 @@ final class SimMount implements OuterCache {
     if (known != null && written.isPresent()) {
       handles.put(handle, new Succession.Inherited(handle, known.inode(), written));
     }
+  }
+
+  private void rollBack(long inode, Supplier<Succession.Written> current) {
+    handles.replaceAll(
+        (number, h) ->
+            h.inode() == inode
+                ? new Succession.Inherited(number, inode, h.written().map(w -> w.atMost(current.get())))
+                : h);
   }
 
   void released(long handle) {

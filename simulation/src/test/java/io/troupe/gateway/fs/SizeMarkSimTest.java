@@ -1,5 +1,7 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.actors.volume.AttributeChange;
+import io.troupe.actors.fs.FileTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Errno;
@@ -185,6 +187,23 @@ final class SizeMarkSimTest {
     run.pass(Duration.ofSeconds(10));
     assertThat(run.writer.isServing()).isTrue();
     assertThat(run.sizeAtMrc()).isEqualTo(run.sizeBytes);
+  }
+
+  @Test
+  void aTakeoverKeepsATimeThatWasSetAfterTheLastWrite() throws IOException {
+    Run run = marked();
+    run.writer.opened(run.handle, run.inode);
+    run.writer.written(run.handle);
+    FileTime past = new FileTime(-1, 0);
+    run.call(run.writer, fs -> fs.setAttributes(run.inode, AttributeChange.NONE.withMtime(past))).orThrow();
+    run.call(run.writer, fs -> fs.fsync(run.handle)).orThrow();
+    run.cluster.mrc.kill();
+    run.cluster.mrc.start();
+
+    run.writer.kill(1);
+
+    run.pass(Duration.ofSeconds(30));
+    assertThat(run.lookup(run.reader, LOG).orThrow().mtime()).isEqualTo(past);
   }
 
   @Test
