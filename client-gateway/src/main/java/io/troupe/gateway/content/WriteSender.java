@@ -288,8 +288,13 @@ final class WriteSender {
     buffer
         .oldest()
         .ifPresent(e -> content.bufferDiscarded(extents.truncateEpoch(), e.sizeBeforeBytes));
-    shared.rolledBack(open); // while the journal entries still limit the size at a takeover
-    for (Extent extent : buffer.discard()) {
+    List<Extent> discarded = buffer.discard();
+    if (cause.isPresent()) {
+      // A successor that finds the smaller size must also find the error.
+      discarded.forEach(extent -> extent.copy.entry().setState(JournalEntry.State.LOST));
+      shared.rolledBack(open);
+    }
+    for (Extent extent : discarded) {
       extents.release(extent);
       cause.ifPresentOrElse(f -> lost(extent.copy, f.errno(), f.detail()), extent.copy::close);
     }

@@ -417,7 +417,10 @@ final class SystemCalls {
         "create " + CONTENDED.get(place) + " as " + uid,
         fs -> fs.create(ROOT, CONTENDED.get(place), 0644, new Caller(uid, 0), true, false),
         (Result<OpenedFile> result) -> {
-          answer(history, result, Errno.EEXIST);
+          // A create that is resent after a fault can find that its file was removed meanwhile.
+          if (!(isMissing(result) && cluster.faults.explain(Errno.EIO))) {
+            answer(history, result, Errno.EEXIST);
+          }
           opened(result, began, then);
         });
   }
