@@ -128,7 +128,7 @@ final class Guest implements Remote {
   @Override
   public Diagnosis diagnose() {
     Optional<String> listening =
-        entrances.inTurn(DirectoryView.EMPTY).stream().filter(Remote::listens).findFirst();
+        Remote.firstListening(entrances.inTurn(DirectoryView.EMPTY));
     String silent =
         "no node answers at " + entrances.told() + "; is one running there, and one with role dir?";
     return listening

@@ -168,16 +168,14 @@ final class Outside implements Remote {
   @Override
   public Diagnosis diagnose() {
     String none = "no node answers at " + entrances.told();
-    String address =
-        entrances.inTurn(DirectoryView.EMPTY).stream()
-            .filter(Remote::listens)
-            .findFirst()
-            .orElseGet(entrances::last);
+    Optional<String> listening = Remote.firstListening(entrances.inTurn(DirectoryView.EMPTY));
+    String address = listening.orElseGet(entrances::last);
     InetSocketAddress socket = ClusterNode.socket(address);
     if (socket.isUnresolved()) {
       return new Diagnosis(none + ": the name has no address", false);
     }
-    return switch (Door.knock(socket).toCompletableFuture().join()) {
+    Door.Answer probed = listening.isPresent() ? Door.Answer.OPENED : Door.knock(socket).toCompletableFuture().join();
+    return switch (probed) {
       case REFUSED -> new Diagnosis(none + "; is one running there?", false);
       case NONE -> new Diagnosis(none + ": the host is unreachable", false);
       case OPENED -> {
@@ -255,7 +253,7 @@ final class Outside implements Remote {
   private void renew(Consumer<ActorSystem<?>> renewed) {
     try {
       Optional<String> there =
-          entrances.inTurn(port.view()).stream().filter(Remote::listens).findFirst();
+          Remote.firstListening(entrances.inTurn(port.view()));
       if (there.isPresent()) {
         ActorSystem<?> next = start(List.of(there.get()));
         if (port.moveTo(next, link(next)).toCompletableFuture().join() && takeOver(next)) {

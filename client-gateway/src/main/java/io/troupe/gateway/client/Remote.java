@@ -1,5 +1,7 @@
 package io.troupe.gateway.client;
 
+import java.util.stream.Stream;
+import java.util.function.LongSupplier;
 import io.troupe.sharding.downing.Door;
 import java.net.InetSocketAddress;
 import java.util.concurrent.CompletionStage;
@@ -74,7 +76,7 @@ sealed interface Remote extends AutoCloseable permits Outside, Guest {
                       : remote.port().refresh().thenApply(view -> true),
               remote::diagnose,
               CONNECT_ROUND,
-              settings.metadataTimeout());
+              settings.metadataTimeout(), System::nanoTime);
       if (!connected) {
         return Optional.empty();
       }
@@ -97,9 +99,10 @@ sealed interface Remote extends AutoCloseable permits Outside, Guest {
       Supplier<CompletionStage<T>> request,
       Supplier<Diagnosis> diagnose,
       Duration round,
-      Duration limit)
+      Duration limit, LongSupplier nanos)
       throws InterruptedException {
-    for (Duration waited = round; ; waited = waited.plus(round)) {
+    long begin = nanos.getAsLong();
+    while (true) {
       try {
         return FirstAnswer.await(request, round.dividedBy(REQUESTS_PER_ROUND), round);
       } catch (ExecutionException | TimeoutException e) {
@@ -107,6 +110,7 @@ sealed interface Remote extends AutoCloseable permits Outside, Guest {
         if (!diagnosis.mayBeLoad()) {
           throw new FsException(Errno.EIO, diagnosis.message());
         }
+        Duration waited = Duration.ofNanos(nanos.getAsLong() - begin);
         if (waited.compareTo(limit) >= 0) {
           throw new FsException(
               Errno.EIO,
@@ -114,16 +118,21 @@ sealed interface Remote extends AutoCloseable permits Outside, Guest {
                   .formatted(diagnosis.message(), waited.toSeconds()));
         }
         LoggerFactory.getLogger(Remote.class)
-            .warn("event=still-connecting waited={}s limit={}s", waited.toSeconds(), limit.toSeconds());
+            .warn("event=still-connecting waited={}s cause=\"{}\"", waited.toSeconds(), diagnosis.message());
       }
     }
   }
 
   /** Whether a process accepts connections at {@code host:port}; blocks for up to a second. */
-  static boolean listens(String node) {
+  private static boolean listens(String node) {
     InetSocketAddress socket = ClusterNode.socket(node);
     return !socket.isUnresolved()
         && Door.knock(socket).toCompletableFuture().join() == Door.Answer.OPENED;
+  }
+
+  /** The first node that listens. Each gets two probes, because a busy client can miss a reply. */
+  static Optional<String> firstListening(List<String> nodes) {
+    return Stream.concat(nodes.stream(), nodes.stream()).filter(Remote::listens).findFirst();
   }
 
   /** Waits for one that was told to end. */

@@ -23,7 +23,7 @@ final class RemoteTest {
           return new Remote.Diagnosis("the cause", mayBeLoad);
         },
         ROUND,
-        ROUND.multipliedBy(6));
+        ROUND.multipliedBy(6), () -> failedRounds * ROUND.toNanos());
   }
 
   @Test
