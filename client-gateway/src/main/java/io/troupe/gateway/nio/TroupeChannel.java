@@ -346,9 +346,6 @@ final class TroupeChannel extends FileChannel {
     requireNotNegative(offset);
     requireNotNegative(count);
     requireWritable();
-    if (offset > size()) {
-      return 0;
-    }
     long done = 0;
     ByteBuffer buffer = ByteBuffer.allocate((int) Math.min(count, COPY_BYTES));
     while (done < count) {

@@ -34,6 +34,7 @@ import java.nio.file.attribute.UserDefinedFileAttributeView;
 import java.nio.file.spi.FileSystemProvider;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -163,7 +164,7 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
 
   @Override
   public InputStream newInputStream(Path path, OpenOption... options) throws IOException {
-    OpenMode mode = OpenMode.of(Set.of(options));
+    OpenMode mode = OpenMode.of(new HashSet<>(List.of(options)));
     if (mode.write()) {
       throw new UnsupportedOperationException("an input stream does not write");
     }
@@ -172,7 +173,7 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
 
   @Override
   public OutputStream newOutputStream(Path path, OpenOption... options) throws IOException {
-    Set<OpenOption> all = new HashSet<>(Set.of(options));
+    Set<OpenOption> all = new HashSet<>(List.of(options));
     if (all.isEmpty()) {
       all.add(StandardOpenOption.CREATE);
       all.add(StandardOpenOption.TRUNCATE_EXISTING);

@@ -1,0 +1,74 @@
+package io.troupe.gateway.nio;
+
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Runs each test on the JDK's own file system and on a volume. */
+final class ProviderContractTest {
+  enum Provider {
+    JDK,
+    TROUPE
+  }
+
+  private final TroupeFileSystem volume = InMemory.open();
+
+  @TempDir Path local;
+
+  private Path root(Provider provider) {
+    return provider == Provider.JDK ? local : volume.getPath("/");
+  }
+
+  @ParameterizedTest
+  @EnumSource(Provider.class)
+  void transferFromBeyondTheEndGrowsTheFile(Provider provider) throws IOException {
+    Path file = root(provider).resolve("f");
+    try (FileChannel channel = FileChannel.open(file, CREATE, WRITE);
+        var source = Channels.newChannel(new ByteArrayInputStream(new byte[] {1, 2}))) {
+      assertThat(channel.transferFrom(source, 3, 100)).isEqualTo(2);
+      assertThat(channel.position()).isZero();
+    }
+
+    assertThat(Files.readAllBytes(file)).isEqualTo(new byte[] {0, 0, 0, 1, 2});
+  }
+
+  @ParameterizedTest
+  @EnumSource(Provider.class)
+  void streamsAcceptRepeatedOptions(Provider provider) throws IOException {
+    Path file = root(provider).resolve("f");
+    try (OutputStream out = Files.newOutputStream(file, CREATE, CREATE)) {
+      out.write(7);
+    }
+
+    try (InputStream in = Files.newInputStream(file, READ, READ)) {
+      assertThat(in.read()).isEqualTo(7);
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(Provider.class)
+  void temporaryFilesTakeExplicitPermissions(Provider provider) throws IOException {
+    var permissions = PosixFilePermissions.fromString("rwx------");
+    var attribute = PosixFilePermissions.asFileAttribute(permissions);
+
+    Path directory = Files.createTempDirectory(root(provider), "d", attribute);
+    Path file = Files.createTempFile(directory, "f", "", attribute);
+
+    assertThat(Files.getPosixFilePermissions(directory)).isEqualTo(permissions);
+    assertThat(Files.getPosixFilePermissions(file)).isEqualTo(permissions);
+  }
+}
