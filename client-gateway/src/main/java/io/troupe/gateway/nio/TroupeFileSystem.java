@@ -11,6 +11,7 @@ import java.net.URI;
 import java.nio.file.ClosedFileSystemException;
 import java.nio.file.FileStore;
 import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
 import java.nio.file.Path;
 import java.nio.file.PathMatcher;
 import java.nio.file.WatchService;
@@ -223,7 +224,8 @@ final class TroupeFileSystem extends FileSystem {
 
   @Override
   public PathMatcher getPathMatcher(String syntaxAndPattern) {
-    return Globs.matcher(syntaxAndPattern);
+    // The JDK's matcher uses only the text of a path, so it accepts paths of any provider.
+    return FileSystems.getDefault().getPathMatcher(syntaxAndPattern);
   }
 
   @Override

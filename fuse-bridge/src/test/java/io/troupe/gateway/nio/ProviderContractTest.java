@@ -13,6 +13,7 @@ import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.PathMatcher;
 import java.nio.file.attribute.PosixFilePermissions;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -70,5 +71,16 @@ final class ProviderContractTest {
 
     assertThat(Files.getPosixFilePermissions(directory)).isEqualTo(permissions);
     assertThat(Files.getPosixFilePermissions(file)).isEqualTo(permissions);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Provider.class)
+  void patternsMatchPaths(Provider provider) {
+    var fs = root(provider).getFileSystem();
+    PathMatcher glob = fs.getPathMatcher("glob:**/[a-c]*.{txt,md}");
+
+    assertThat(glob.matches(fs.getPath("/x/y/b1.md"))).isTrue();
+    assertThat(glob.matches(fs.getPath("/x/b/1.md"))).isFalse();
+    assertThat(fs.getPathMatcher("regex:a+").matches(fs.getPath("aa"))).isTrue();
   }
 }
