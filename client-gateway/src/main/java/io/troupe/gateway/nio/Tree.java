@@ -7,6 +7,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.volume.AttributeChange;
+import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.fs.InodeFileSystem;
 import io.troupe.gateway.fs.OpenedFile;
 import java.io.IOException;
@@ -131,21 +132,30 @@ final class Tree {
 
   // ---- files
 
-  OpenedFile open(TroupePath path, OpenMode mode, int permissions) throws IOException {
-    OpenedFile opened = null;
-    for (int i = 0; opened == null; i++) {
+  /** An open inode. A directory has no {@code file}. */
+  record Opened(long inode, Optional<TroupeFile> file) {}
+
+  Opened open(TroupePath path, OpenMode mode, int permissions) throws IOException {
+    for (int i = 0; ; i++) {
       Walk.Found found = find(path, mode.follow() && !mode.createNew());
+      Optional<Attributes> directory = found.there().filter(Attributes::isDirectory);
+      if (directory.isPresent() && !mode.write()) {
+        long inode = directory.get().inode();
+        Failures.value(fs.mayOpen(inode, access.caller().uid(), Rights.READ), path);
+        return new Opened(inode, Optional.empty());
+      }
       Result<OpenedFile> answer = Failures.await(open(path, found, mode, permissions));
       if (i < OPEN_ATTEMPTS && isOutdated(found, answer)) {
         continue;
       }
-      opened = Failures.value(answer, path);
+      OpenedFile opened = Failures.value(answer, path);
       if (mode.deleteOnClose()) {
         // As on Unix: it goes with whoever has it open, even where that is killed.
         remove(found, false);
       }
+      TroupeFile file = TroupeFile.of(path.toString(), fs, opened);
+      return new Opened(opened.attributes().inode(), Optional.of(file));
     }
-    return opened;
   }
 
   /** It was replaced between the two requests: made where there was nothing, or removed. */

@@ -1,5 +1,6 @@
 package io.troupe.gateway.nio;
 
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.gateway.client.TroupeFile;
 import java.io.IOException;
@@ -13,12 +14,15 @@ import java.nio.channels.NonWritableChannelException;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.channels.WritableByteChannel;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
  * An open file with a position. What was written is durable after {@link #force}, and within a
  * second after close. An interrupt neither closes it nor ends a request that is under way. It
  * cannot be mapped into memory.
+ *
+ * <p>As on Unix, a directory can be opened for reading in order to force its entries.
  */
 final class TroupeChannel extends FileChannel {
   /** Of one request: larger ones would wait for memory of the OSDs. */
@@ -33,7 +37,7 @@ final class TroupeChannel extends FileChannel {
   private final TroupePath path;
   private final TroupeFileSystem fs;
   private final long inode;
-  private final TroupeFile file;
+  private final Optional<TroupeFile> file;
   private final OpenMode mode;
 
   /** Guards the position, and has one request follow the other that uses it. */
@@ -52,16 +56,19 @@ final class TroupeChannel extends FileChannel {
   /** The last read found the end of the file. */
   private boolean ended;
 
-  TroupeChannel(TroupePath path, long inode, TroupeFile file, OpenMode mode) {
+  TroupeChannel(TroupePath path, Tree.Opened opened, OpenMode mode) {
     this.path = path;
     this.fs = path.fileSystem();
-    this.inode = inode;
-    this.file = file;
+    this.inode = opened.inode();
+    this.file = opened.file();
     this.mode = mode;
   }
 
-  TroupeFile file() {
-    return file;
+  TroupeFile file() throws IOException {
+    if (file.isEmpty()) {
+      throw Failures.of(Errno.EISDIR, "", path);
+    }
+    return file.get();
   }
 
   TroupePath path() {
@@ -108,7 +115,7 @@ final class TroupeChannel extends FileChannel {
       if (n > 0) {
         position += n;
         ended = false;
-      } else if (n < 0 && ended && Failures.done(file.size(), path) > position) {
+      } else if (n < 0 && ended && Failures.done(file().size(), path) > position) {
         // Who reads on behind the end waits for what others append.
         ended = false;
         return read(destination);
@@ -137,7 +144,7 @@ final class TroupeChannel extends FileChannel {
     int limit = destination.limit();
     destination.limit(Math.min(limit, destination.position() + PIECE_BYTES));
     try {
-      int n = Failures.done(file.read(destination, offset), path);
+      int n = Failures.done(file().read(destination, offset), path);
       return n == 0 ? -1 : n;
     } finally {
       destination.limit(limit);
@@ -185,7 +192,7 @@ final class TroupeChannel extends FileChannel {
   private void writePipelined(ByteBuffer source) throws IOException {
     ChannelOutput out = pipeline;
     if (out == null) {
-      out = fs.output(this, file.outputStream(position));
+      out = fs.output(this, file().outputStream(position));
       pipeline = out;
     }
     if (source.hasArray()) {
@@ -240,9 +247,9 @@ final class TroupeChannel extends FileChannel {
         int length = Math.min(PIECE_BYTES, limit - source.position());
         source.limit(source.position() + length);
         if (mode.append()) {
-          at = Failures.done(file.append(source), path);
+          at = Failures.done(file().append(source), path);
         } else {
-          Failures.done(file.write(source, at), path);
+          Failures.done(file().write(source, at), path);
         }
         at += length;
       }
@@ -250,7 +257,7 @@ final class TroupeChannel extends FileChannel {
       source.limit(limit);
     }
     if (mode.synced()) {
-      Failures.done(file.flush(), path);
+      Failures.done(file().flush(), path);
     }
     return at;
   }
@@ -291,8 +298,11 @@ final class TroupeChannel extends FileChannel {
   @Override
   public long size() throws IOException {
     requireOpen();
+    if (file.isEmpty()) {
+      return Failures.value(fs.tree().inodes().getAttributes(inode), path).sizeBytes();
+    }
     fs.settle(inode);
-    return Failures.done(file.size(), path);
+    return Failures.done(file().size(), path);
   }
 
   @Override
@@ -301,7 +311,7 @@ final class TroupeChannel extends FileChannel {
     requireWritable();
     synchronized (turn) {
       if (size < size()) {
-        Attributes unused = Failures.done(file.truncate(size), path);
+        Attributes unused = Failures.done(file().truncate(size), path);
       }
       position = Math.min(position, size);
     }
@@ -311,9 +321,13 @@ final class TroupeChannel extends FileChannel {
   @Override
   public void force(boolean metadata) throws IOException {
     requireOpen();
+    if (file.isEmpty()) {
+      Failures.value(fs.tree().inodes().fsyncDirectory(inode), path);
+      return;
+    }
     endPipeline();
     fs.settle(inode);
-    Failures.done(file.flush(), path);
+    Failures.done(file().flush(), path);
   }
 
   // ---- copies
@@ -380,11 +394,14 @@ final class TroupeChannel extends FileChannel {
     return fs.locks().tryLock(this, offset, size, shared);
   }
 
-  private void requireLockable(boolean shared) throws ClosedChannelException {
+  private void requireLockable(boolean shared) throws IOException {
     if (shared) {
       requireReadable();
     } else {
       requireWritable();
+    }
+    if (file.isEmpty()) {
+      throw Failures.of(Errno.EISDIR, "", path);
     }
   }
 
@@ -399,7 +416,9 @@ final class TroupeChannel extends FileChannel {
         fs.locks().releaseAll(this);
       } finally {
         fs.closed(this);
-        Failures.close(file, path);
+        if (file.isPresent()) {
+          Failures.close(file.get(), path);
+        }
       }
     }
   }

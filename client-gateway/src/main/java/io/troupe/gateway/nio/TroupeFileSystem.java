@@ -1,9 +1,7 @@
 package io.troupe.gateway.nio;
 
 import io.troupe.actors.fs.Attributes;
-import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.fs.InodeFileSystem;
-import io.troupe.gateway.fs.OpenedFile;
 import java.io.Closeable;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -80,13 +78,7 @@ final class TroupeFileSystem extends FileSystem {
   // ---- what is open
 
   TroupeChannel open(TroupePath path, OpenMode mode, int permissions) throws IOException {
-    OpenedFile opened = tree().open(path, mode, permissions);
-    TroupeChannel channel =
-        new TroupeChannel(
-            path,
-            opened.attributes().inode(),
-            TroupeFile.of(path.toString(), tree.inodes(), opened),
-            mode);
+    TroupeChannel channel = new TroupeChannel(path, tree().open(path, mode, permissions), mode);
     channels.add(channel);
     if (closed.get()) {
       channel.close(); // nobody else would
@@ -99,7 +91,7 @@ final class TroupeFileSystem extends FileSystem {
     channels.remove(channel);
   }
 
-  ChannelOutput output(TroupeChannel channel, boolean append) {
+  ChannelOutput output(TroupeChannel channel, boolean append) throws IOException {
     return output(
         channel, append ? channel.file().appendingStream() : channel.file().outputStream(0));
   }

@@ -2,6 +2,7 @@ package io.troupe.gateway.nio;
 
 import io.troupe.actors.fs.Caller;
 import io.troupe.fuse.memory.MemoryFileSystem;
+import io.troupe.gateway.fs.InodeFileSystem;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -12,7 +13,7 @@ final class InMemory {
 
   private InMemory() {}
 
-  static TroupeFileSystem open(MemoryFileSystem memory, int umask) {
+  static TroupeFileSystem open(InodeFileSystem memory, int umask) {
     return new TroupeFileSystem(
         PROVIDER,
         new Location("localhost:1", "v"),

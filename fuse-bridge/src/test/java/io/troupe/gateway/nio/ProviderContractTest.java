@@ -4,11 +4,13 @@ import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
@@ -82,5 +84,19 @@ final class ProviderContractTest {
     assertThat(glob.matches(fs.getPath("/x/y/b1.md"))).isTrue();
     assertThat(glob.matches(fs.getPath("/x/b/1.md"))).isFalse();
     assertThat(fs.getPathMatcher("regex:a+").matches(fs.getPath("aa"))).isTrue();
+  }
+
+  @ParameterizedTest
+  @EnumSource(Provider.class)
+  void aDirectoryCanBeForcedButNotReadOrWritten(Provider provider) throws IOException {
+    Path directory = root(provider);
+    try (FileChannel channel = FileChannel.open(directory, READ)) {
+      channel.force(true);
+
+      assertThat(channel.size()).isEqualTo(Files.size(directory));
+      assertThatThrownBy(() -> channel.read(ByteBuffer.allocate(1)))
+          .isInstanceOf(IOException.class);
+    }
+    assertThatThrownBy(() -> FileChannel.open(directory, WRITE)).isInstanceOf(IOException.class);
   }
 }
