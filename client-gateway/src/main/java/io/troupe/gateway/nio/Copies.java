@@ -13,8 +13,10 @@ import io.troupe.gateway.fs.InodeFileSystem;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.file.AccessDeniedException;
 import java.nio.file.AtomicMoveNotSupportedException;
 import java.nio.file.CopyOption;
+import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.LinkOption;
@@ -22,6 +24,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 
@@ -39,6 +42,7 @@ final class Copies {
   private boolean replace;
   private boolean attributes;
   private boolean atomic;
+  private boolean moving;
   private boolean follow = true;
 
   private Copies(Path source, Path target, CopyOption... options) {
@@ -66,14 +70,9 @@ final class Copies {
   static void move(Path source, Path target, CopyOption... options) throws IOException {
     Copies c = new Copies(source, target, options);
     c.follow = false;
-    if (c.source.fileSystem() == c.target.fileSystem()) {
-      c.rename();
-    } else if (c.atomic) {
-      throw new AtomicMoveNotSupportedException(
-          source.toString(), target.toString(), "they are of two volumes");
-    } else {
-      c.moveToAnotherVolume();
-    }
+    c.moving = true;
+    c.attributes = true;
+    c.move();
   }
 
   // ---- copies
@@ -100,20 +99,22 @@ final class Copies {
     make(from, complete);
     boolean done = false;
     try {
-      replace(complete, target);
+      Failures.value(replace(complete, target), target);
       done = true;
     } finally {
       if (!done) {
-        complete.fileSystem().tree().delete(complete);
+        discard(complete);
       }
     }
     return true;
   }
 
   private void make(Attributes from, TroupePath to) throws IOException {
+    if (moving && from.isDirectory()) {
+      requireEmptySource(from.inode());
+    }
     Tree tree = to.fileSystem().tree();
-    int permissions = from.mode() & FileType.PERMISSION_MASK;
-    int mode = (permissions & 0777) & ~tree.access().umask();
+    int mode = (from.mode() & 0777) & ~tree.access().umask();
     boolean made = false;
     try {
       switch (from.type()) {
@@ -125,14 +126,7 @@ final class Copies {
       }
       if (attributes) {
         copyXattrs(from.inode(), to);
-        AttributeChange change =
-            AttributeChange.NONE
-                .withUid(from.uid())
-                .withGid(from.gid())
-                .withAtime(from.atime())
-                .withMtime(from.mtime());
-        boolean link = from.type() == FileType.SYMLINK;
-        tree.change(to, false, link ? change : change.withMode(permissions));
+        copyAttributes(from, to);
       }
       made = true;
     } catch (FileAlreadyExistsException e) {
@@ -140,8 +134,32 @@ final class Copies {
       throw e;
     } finally {
       if (!made) {
-        tree.delete(to);
+        discard(to);
       }
+    }
+  }
+
+  /** Removes an incomplete copy. */
+  private static void discard(TroupePath copy) {
+    try {
+      copy.fileSystem().tree().delete(copy);
+    } catch (IOException e) {
+      // The copy may never have been created, and the caller reports the original failure.
+    }
+  }
+
+  private static void copyAttributes(Attributes from, TroupePath to) throws IOException {
+    Tree tree = to.fileSystem().tree();
+    AttributeChange times = AttributeChange.NONE.withAtime(from.atime()).withMtime(from.mtime());
+    AttributeChange all = times.withUid(from.uid()).withGid(from.gid());
+    if (from.type() != FileType.SYMLINK) {
+      all = all.withMode(from.mode() & FileType.PERMISSION_MASK);
+    }
+    try {
+      tree.change(to, false, all);
+    } catch (AccessDeniedException e) {
+      // Like the JDK, skip the mode too: set-user-id must not pass to another owner.
+      tree.change(to, false, times);
     }
   }
 
@@ -154,9 +172,22 @@ final class Copies {
     Tree tree = to.fileSystem().tree();
     long inode = tree.attributes(to, false).inode();
     for (Name name : names) {
-      byte[] value = Failures.value(fs.getXattr(from, name), source);
-      Failures.value(tree.inodes().setXattr(inode, name, value, XattrMode.SET), to);
+      Result<byte[]> read = Failures.await(fs.getXattr(from, name));
+      if (isRefused(read)) {
+        continue;
+      }
+      byte[] value = Failures.value(read, source);
+      Result<Done> set = Failures.await(tree.inodes().setXattr(inode, name, value, XattrMode.SET));
+      if (!isRefused(set)) {
+        Failures.value(set, to);
+      }
     }
+  }
+
+  /** A restricted key gets EINVAL for an ACL that names users whom the key does not map. */
+  private static boolean isRefused(Result<?> xattr) {
+    return xattr instanceof Result.Failed<?> f
+        && (f.errno() == Errno.EACCES || f.errno() == Errno.EPERM || f.errno() == Errno.EINVAL);
   }
 
   private void copyContent(TroupePath to, int mode) throws IOException {
@@ -165,10 +196,29 @@ final class Copies {
         TroupeChannel read = source.fileSystem().open(source, READ, 0);
         InputStream in = new ChannelInput(read)) {
       in.transferTo(written);
+      if (moving) {
+        // Otherwise a crash could keep the removal of the source and lose the copy.
+        written.flush();
+        out.force(true);
+      }
     }
   }
 
   // ---- moves
+
+  private void move() throws IOException {
+    Result<Done> renamed = rename();
+    if (renamed instanceof Result.Failed<Done> f && f.errno() == Errno.EXDEV) {
+      if (atomic) {
+        throw new AtomicMoveNotSupportedException(source.toString(), target.toString(), f.detail());
+      }
+      if (copy()) {
+        source.fileSystem().tree().delete(source);
+      }
+    } else {
+      Failures.value(renamed, target);
+    }
+  }
 
   private static Result<Done> rename(TroupePath from, TroupePath to, RenameMode mode)
       throws IOException {
@@ -180,18 +230,20 @@ final class Copies {
     return Failures.await(fs.rename(f.directory(), f.name(), t.directory(), t.name(), mode));
   }
 
-  private void rename() throws IOException {
+  private Result<Done> rename() throws IOException {
+    if (source.fileSystem() != target.fileSystem()) {
+      return Result.failed(Errno.EXDEV, "they are in different volumes");
+    }
     if (atomic || replace) {
-      replace(source, target);
-      return;
+      return replace(source, target);
     }
     Result<Done> renamed = rename(source, target, RenameMode.NO_REPLACE);
     if (renamed instanceof Result.Failed<Done> f
         && f.errno() == Errno.EEXIST
         && isSame(source, target)) {
-      return;
+      return Result.ok(Done.DONE);
     }
-    Failures.value(renamed, target);
+    return renamed;
   }
 
   private static boolean isSame(TroupePath a, TroupePath b) throws IOException {
@@ -200,7 +252,7 @@ final class Copies {
   }
 
   /** A file takes the place of an empty directory, too, and the other way round: in two steps. */
-  private void replace(TroupePath from, TroupePath to) throws IOException {
+  private Result<Done> replace(TroupePath from, TroupePath to) throws IOException {
     Result<Done> renamed = rename(from, to, RenameMode.REPLACE);
     if (renamed instanceof Result.Failed<Done> f
         && !atomic
@@ -208,22 +260,16 @@ final class Copies {
       to.fileSystem().tree().delete(to);
       renamed = rename(from, to, RenameMode.REPLACE);
     }
-    Failures.value(renamed, to);
+    return renamed;
   }
 
-  private void moveToAnotherVolume() throws IOException {
-    Tree tree = source.fileSystem().tree();
-    Attributes a = tree.attributes(source, false);
-    if (a.isDirectory()) {
-      try (Listing names = new Listing(source, a.inode(), name -> true)) {
-        if (names.iterator().hasNext()) {
-          throw new DirectoryNotEmptyException(source.toString());
-        }
+  private void requireEmptySource(long inode) throws IOException {
+    try (Listing names = new Listing(source, inode, name -> true)) {
+      if (names.iterator().hasNext()) {
+        throw new DirectoryNotEmptyException(source.toString());
       }
-    }
-    attributes = true;
-    if (copy()) {
-      tree.delete(source);
+    } catch (DirectoryIteratorException e) {
+      throw Objects.requireNonNull(e.getCause());
     }
   }
 }

@@ -109,6 +109,9 @@ final class Tree {
 
   /** Another name of a file; of a symbolic link itself, not of what it leads to. */
   void link(TroupePath path, TroupePath existing) throws IOException {
+    if (path.fileSystem() != existing.fileSystem()) {
+      throw Failures.of(Errno.EXDEV, "", path);
+    }
     Attributes a = attributes(existing, false);
     Walk.Found place = free(path);
     Failures.value(fs.link(a.inode(), place.directory(), place.name()), path);
