@@ -61,6 +61,16 @@ public interface InodeFileSystem {
     return CompletableFuture.completedFuture(Result.ok(Done.DONE));
   }
 
+  /** Whether this client's key is restricted, so that the cluster checks its permissions. */
+  default boolean isRestricted() {
+    return false;
+  }
+
+  /** Whether this client's key forbids all changes. */
+  default boolean isReadOnly() {
+    return false;
+  }
+
   CompletionStage<Result<Attributes>> lookup(long parent, Name name);
 
   CompletionStage<Result<Attributes>> getAttributes(long inode);

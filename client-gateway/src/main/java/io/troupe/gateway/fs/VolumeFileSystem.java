@@ -350,6 +350,16 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return uses.open(inode, uid, rights);
   }
 
+  @Override
+  public boolean isRestricted() {
+    return cluster.isLimited();
+  }
+
+  @Override
+  public boolean isReadOnly() {
+    return cluster.grant().filter(grant -> !grant.writes()).isPresent();
+  }
+
   /** Its trees and quotas. */
   public VolumeQuotas quotas() {
     return new VolumeQuotas(volume, cluster, mrc, this);

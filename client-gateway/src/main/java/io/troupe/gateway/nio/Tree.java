@@ -6,14 +6,17 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileType;
+import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.fs.InodeFileSystem;
 import io.troupe.gateway.fs.OpenedFile;
 import java.io.IOException;
+import java.nio.file.AccessMode;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.NotDirectoryException;
 import java.nio.file.NotLinkException;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongConsumer;
@@ -62,6 +65,26 @@ final class Tree {
       found = Optional.empty();
     }
     return found.orElseThrow(() -> new NoSuchFileException(path.toString()));
+  }
+
+  void checkAccess(TroupePath path, List<AccessMode> modes) throws IOException {
+    Attributes a = existing(path, true).there().orElseThrow();
+    boolean executes = modes.contains(AccessMode.EXECUTE);
+    if (executes && !a.isDirectory() && (a.mode() & 0111) == 0) {
+      throw Failures.of(Errno.EACCES, "", path);
+    }
+    if (!fs.isRestricted()) {
+      return; // asking would only add an open to the audit log
+    }
+    if (executes && a.isDirectory()) {
+      Failures.value(fs.lookup(a.inode(), Name.of(".")), path);
+    }
+    // The cluster treats executing a file as reading it.
+    boolean reads = modes.contains(AccessMode.READ) || (executes && !a.isDirectory());
+    int rights = (reads ? Rights.READ : 0) | (modes.contains(AccessMode.WRITE) ? Rights.WRITE : 0);
+    if (rights != 0) {
+      Failures.value(fs.mayOpen(a.inode(), access.caller().uid(), rights), path);
+    }
   }
 
   TroupePath realPath(TroupePath path, boolean follow) throws IOException {

@@ -180,7 +180,7 @@ final class TroupeFileSystem extends FileSystem {
 
   @Override
   public boolean isReadOnly() {
-    return false;
+    return tree.inodes().isReadOnly();
   }
 
   @Override

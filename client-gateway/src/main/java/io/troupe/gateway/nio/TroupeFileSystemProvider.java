@@ -10,7 +10,6 @@ import java.net.URI;
 import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.channels.SeekableByteChannel;
-import java.nio.file.AccessDeniedException;
 import java.nio.file.AccessMode;
 import java.nio.file.CopyOption;
 import java.nio.file.DirectoryStream;
@@ -272,16 +271,10 @@ public final class TroupeFileSystemProvider extends FileSystemProvider {
     return new VolumeStore(p.fileSystem());
   }
 
-  /** Whoever holds a client may read and write everything; permissions are for mounts. */
+  /** Reports what an open would do: only a restricted key is refused reading or writing. */
   @Override
   public void checkAccess(Path path, AccessMode... modes) throws IOException {
-    TroupePath p = TroupePath.of(path);
-    Attributes a = tree(p).existing(p, true).there().orElseThrow();
-    for (AccessMode mode : modes) {
-      if (mode == AccessMode.EXECUTE && !a.isDirectory() && (a.mode() & 0111) == 0) {
-        throw new AccessDeniedException(path.toString());
-      }
-    }
+    tree(path).checkAccess(TroupePath.of(path), List.of(modes));
   }
 
   @Override

@@ -43,7 +43,7 @@ final class VolumeStore extends FileStore {
 
   @Override
   public boolean isReadOnly() {
-    return false;
+    return fs.isReadOnly();
   }
 
   @Override

@@ -132,4 +132,9 @@ final class RefusedRequestsTest {
     assertThat(Files.exists(unsynced)).isFalse();
     assertThat(Files.readString(source)).isEqualTo("text");
   }
+
+  @Test
+  void accessChecksOfAnUnrestrictedKeyDoNotAskTheCluster() {
+    assertThat(Files.isWritable(refusing("mayOpen", Errno.EIO))).isTrue();
+  }
 }

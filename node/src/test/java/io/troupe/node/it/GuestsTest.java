@@ -22,15 +22,22 @@ import io.troupe.actors.security.Security;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.Reference;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.client.TroupeClient;
 import io.troupe.sharding.ClusterNode;
 import io.troupe.testkit.Eventually;
 import io.troupe.testkit.Prerequisite;
 import io.troupe.testkit.Requires;
 import java.io.IOException;
 import java.net.Socket;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.FileSystem;
+import java.nio.file.FileSystems;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -93,6 +100,43 @@ final class GuestsTest {
     assertThat(Shell.attempt(mount, "ls private").output()).contains("Permission denied");
     assertThat(Shell.attempt(mount, "echo x >>hello").output()).contains("Permission denied");
     assertThat(Shell.run(mount, "echo x >of-root && stat -c %u of-root")).isEqualTo("65534\n");
+  }
+
+  private FileSystem javaFiles(TroupeClient client) throws IOException {
+    URI uri = URI.create("troupe://" + teams.cluster.head() + "/home");
+    return FileSystems.newFileSystem(uri, Map.of("client", client, "uid", 1000, "gid", 1000));
+  }
+
+  @Test
+  void javaFilesFollowThePermissionsOfTheKey() throws IOException {
+    try (TroupeClient client = teams.cluster.connect(teamKey);
+        FileSystem fs = javaFiles(client)) {
+      Path hello = fs.getPath("/hello");
+      Path copy = Files.copy(hello, fs.getPath("/java-copy"), StandardCopyOption.COPY_ATTRIBUTES);
+
+      assertThat(Files.readString(copy)).isEqualTo(Teams.HELLO);
+      assertThat(fs.isReadOnly()).isFalse();
+      assertThat(Files.isWritable(copy)).isTrue();
+      assertThat(Files.isWritable(hello)).isFalse();
+      assertThat(Files.isWritable(fs.getPath("/"))).isTrue();
+      assertThat(Files.isExecutable(fs.getPath("/"))).isTrue();
+      assertThat(Files.isReadable(fs.getPath("/private"))).isFalse();
+      assertThat(Files.isExecutable(fs.getPath("/private"))).isFalse();
+    }
+  }
+
+  @Test
+  void javaFilesReportAReadOnlyKey() throws IOException {
+    Path key = teams.key("java-reader", "--volume home:/a --rights ro");
+    try (TroupeClient client = teams.cluster.connect(key);
+        FileSystem fs = javaFiles(client)) {
+      Path hello = fs.getPath("/hello");
+
+      assertThat(fs.isReadOnly()).isTrue();
+      assertThat(Files.getFileStore(hello).isReadOnly()).isTrue();
+      assertThat(Files.isReadable(hello)).isTrue();
+      assertThat(Files.isWritable(hello)).isFalse();
+    }
   }
 
   @Test
