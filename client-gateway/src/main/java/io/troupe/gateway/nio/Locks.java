@@ -31,7 +31,7 @@ final class Locks {
   private static final long PAUSE_MILLIS = 250;
 
   /** A lock of ours. */
-  private static final class Lock extends FileLock {
+  static final class Lock extends FileLock {
     private final Locks locks;
     private final TroupeChannel channel;
     private final long request;
@@ -78,8 +78,8 @@ final class Locks {
   }
 
   /** Waits until nobody else has a lock in the way. */
-  FileLock lock(TroupeChannel channel, long offset, long size, boolean shared) throws IOException {
-    Lock lock = add(channel, offset, size, shared);
+  FileLock acquire(Lock lock) throws IOException {
+    TroupeChannel channel = lock.channel;
     boolean locked = false;
     try {
       Result<Boolean> answer = ask(lock, true);
@@ -102,7 +102,7 @@ final class Locks {
   /** Null where somebody else has a lock in the way. */
   @Nullable FileLock tryLock(TroupeChannel channel, long offset, long size, boolean shared)
       throws IOException {
-    Lock lock = add(channel, offset, size, shared);
+    Lock lock = reserve(channel, offset, size, shared);
     boolean locked = false;
     try {
       Result<Boolean> answer = ask(lock, false);
@@ -157,7 +157,8 @@ final class Locks {
     }
   }
 
-  private synchronized Lock add(TroupeChannel channel, long offset, long size, boolean shared) {
+  /** Reserves a range within this process. The caller must acquire or remove the lock. */
+  synchronized Lock reserve(TroupeChannel channel, long offset, long size, boolean shared) {
     long length = size == 0 ? Long.MAX_VALUE - offset : size; // up to the end, wherever that is
     Lock lock = new Lock(this, channel, requests.incrementAndGet(), offset, length, shared);
     List<Lock> others = held.computeIfAbsent(channel.inode(), inode -> new ArrayList<>());
@@ -185,7 +186,7 @@ final class Locks {
     }
   }
 
-  private synchronized void remove(Lock lock) {
+  synchronized void remove(Lock lock) {
     held.computeIfPresent(
         lock.channel.inode(),
         (inode, locks) -> {

@@ -99,7 +99,7 @@ final class TroupeChannel extends FileChannel {
     }
   }
 
-  private static void requireNotNegative(long offset) {
+  static void requireNotNegative(long offset) {
     if (offset < 0) {
       throw new IllegalArgumentException("a negative offset: " + offset);
     }
@@ -384,8 +384,12 @@ final class TroupeChannel extends FileChannel {
 
   @Override
   public FileLock lock(long offset, long size, boolean shared) throws IOException {
+    return fs.locks().acquire(reserveLock(offset, size, shared));
+  }
+
+  Locks.Lock reserveLock(long offset, long size, boolean shared) throws IOException {
     requireLockable(shared);
-    return fs.locks().lock(this, offset, size, shared);
+    return fs.locks().reserve(this, offset, size, shared);
   }
 
   @Override

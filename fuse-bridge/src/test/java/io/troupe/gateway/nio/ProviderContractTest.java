@@ -1,5 +1,7 @@
 package io.troupe.gateway.nio;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
@@ -11,12 +13,19 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.nio.ByteBuffer;
+import java.nio.channels.AsynchronousFileChannel;
 import java.nio.channels.Channels;
+import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.channels.NonWritableChannelException;
+import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.PathMatcher;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.Set;
+import java.util.concurrent.Executors;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -98,5 +107,57 @@ final class ProviderContractTest {
           .isInstanceOf(IOException.class);
     }
     assertThatThrownBy(() -> FileChannel.open(directory, WRITE)).isInstanceOf(IOException.class);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Provider.class)
+  void anAsynchronousChannelReadsAndWrites(Provider provider) throws Exception {
+    Path file = root(provider).resolve("f");
+    ByteBuffer read = ByteBuffer.allocate(10);
+    try (var channel = AsynchronousFileChannel.open(file, CREATE, READ, WRITE)) {
+      assertThat(channel.write(UTF_8.encode("text"), 2).get()).isEqualTo(4);
+      channel.truncate(5).force(true);
+
+      assertThat(channel.size()).isEqualTo(5);
+      assertThat(channel.read(read, 2).get()).isEqualTo(3);
+      assertThat(channel.read(read, 5).get()).isEqualTo(-1);
+    }
+    assertThat(UTF_8.decode(read.flip()).toString()).isEqualTo("tex");
+  }
+
+  @ParameterizedTest
+  @EnumSource(Provider.class)
+  void anAsynchronousChannelRejectsInvalidCalls(Provider provider) throws IOException {
+    Path file = Files.createFile(root(provider).resolve("f"));
+    ByteBuffer buffer = ByteBuffer.allocate(1);
+    var channel = AsynchronousFileChannel.open(file);
+    try (channel) {
+      assertThatThrownBy(() -> channel.write(buffer, 0).get())
+          .isInstanceOf(NonWritableChannelException.class);
+      assertThatThrownBy(() -> channel.read(buffer, -1).get())
+          .isInstanceOf(IllegalArgumentException.class);
+    }
+
+    assertThatThrownBy(() -> channel.read(buffer, 0).get())
+        .hasCauseInstanceOf(ClosedChannelException.class);
+    assertThatThrownBy(() -> AsynchronousFileChannel.open(file, APPEND))
+        .isInstanceOf(UnsupportedOperationException.class);
+  }
+
+  @ParameterizedTest
+  @EnumSource(Provider.class)
+  void anAsynchronousChannelOwnsItsLocks(Provider provider) throws Exception {
+    Path file = root(provider).resolve("f");
+    FileLock lock;
+    try (var executor = Executors.newSingleThreadExecutor();
+        var channel = AsynchronousFileChannel.open(file, Set.of(CREATE, WRITE), executor)) {
+      channel.lock().get().release();
+      lock = channel.lock(0, 10, false).get();
+
+      assertThat(lock.acquiredBy()).isSameAs(channel);
+      assertThatThrownBy(() -> channel.lock(9, 1, false).get())
+          .isInstanceOf(OverlappingFileLockException.class);
+    }
+    assertThat(lock.isValid()).isFalse();
   }
 }
