@@ -9,7 +9,6 @@ import java.net.URI;
 import java.nio.file.ClosedFileSystemException;
 import java.nio.file.FileStore;
 import java.nio.file.FileSystem;
-import java.nio.file.FileSystems;
 import java.nio.file.Path;
 import java.nio.file.PathMatcher;
 import java.nio.file.WatchService;
@@ -216,8 +215,7 @@ final class TroupeFileSystem extends FileSystem {
 
   @Override
   public PathMatcher getPathMatcher(String syntaxAndPattern) {
-    // The JDK's matcher uses only the text of a path, so it accepts paths of any provider.
-    return FileSystems.getDefault().getPathMatcher(syntaxAndPattern);
+    return Globs.matcher(syntaxAndPattern);
   }
 
   @Override

@@ -22,6 +22,7 @@ import org.junit.jupiter.api.Test;
 /** Paths, against those of the JDK on Unix. */
 final class TroupePathTest {
   private static final List<String> PARTS = List.of("a", "b", "..", ".", "", "a.txt", "b-");
+  private static final String GLOB = "ab.*?{},[]!-^\\/";
 
   private final TroupeFileSystem fs = InMemory.open();
 
@@ -86,7 +87,30 @@ final class TroupePathTest {
   }
 
   @Test
-  void rejectInvalidPatterns() {
+  void aDoubleStarMatchesEveryName() {
+    for (String name : List.of("a\nb", "Icon\r", "Größe")) {
+      assertThat(fs.getPathMatcher("glob:**").matches(fs.getPath("/d", name))).isTrue();
+    }
+  }
+
+  @Test
+  void globsAreLikeThoseOfTheJdk() {
+    FileSystem jdk = FileSystems.getDefault();
+    Seeds.each(
+        5000,
+        seed -> {
+          Random random = new Random(seed);
+          StringBuilder glob = new StringBuilder("glob:");
+          for (int i = random.nextInt(8); i >= 0; i--) {
+            glob.append(GLOB.charAt(random.nextInt(GLOB.length())));
+          }
+          String path = text(random);
+          Function<FileSystem, Object> matches =
+              f -> f.getPathMatcher(glob.toString()).matches(f.getPath(path));
+          assertThat(outcome(matches, fs))
+              .as("%s of '%s'", glob, path)
+              .isEqualTo(outcome(matches, jdk));
+        });
     assertThatThrownBy(() -> fs.getPathMatcher("glob:[a"))
         .isInstanceOf(PatternSyntaxException.class);
     assertThatThrownBy(() -> fs.getPathMatcher("sql:%a"))
