@@ -64,7 +64,7 @@ final class Copies {
     if (c.atomic) {
       throw new UnsupportedOperationException("a copy with ATOMIC_MOVE");
     }
-    c.copy();
+    c.copy(c.sourceAttributes());
   }
 
   static void move(Path source, Path target, CopyOption... options) throws IOException {
@@ -77,9 +77,12 @@ final class Copies {
 
   // ---- copies
 
+  private Attributes sourceAttributes() throws IOException {
+    return source.fileSystem().stat(source, follow).attributes();
+  }
+
   /** False where source and target are the same file, and nothing is to be done. */
-  private boolean copy() throws IOException {
-    Attributes from = source.fileSystem().stat(source, follow).attributes();
+  private boolean copy(Attributes from) throws IOException {
     Walk.Found place = target.fileSystem().tree().find(target, false);
     if (place.there().isEmpty()) {
       make(from, target);
@@ -212,11 +215,24 @@ final class Copies {
       if (atomic) {
         throw new AtomicMoveNotSupportedException(source.toString(), target.toString(), f.detail());
       }
-      if (copy()) {
-        source.fileSystem().tree().delete(source);
-      }
+      copyAndDelete();
     } else {
       Failures.value(renamed, target);
+    }
+  }
+
+  private void copyAndDelete() throws IOException {
+    Attributes from = sourceAttributes();
+    if (!copy(from)) {
+      return;
+    }
+    // The new name may be in another partition's log, and must be durable before the old one goes.
+    Tree tree = target.fileSystem().tree();
+    Failures.value(tree.inodes().fsyncDirectory(tree.find(target, false).directory()), target);
+    // Another client may have replaced the source. So has the copy, if both paths name one entry
+    // through two file systems of the same volume.
+    if (sourceAttributes().inode() == from.inode()) {
+      source.fileSystem().tree().delete(source);
     }
   }
 

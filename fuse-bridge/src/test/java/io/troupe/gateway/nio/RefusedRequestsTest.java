@@ -134,6 +134,15 @@ final class RefusedRequestsTest {
   }
 
   @Test
+  void aMoveKeepsTheSourceUntilTheNewNameIsDurable() throws IOException {
+    Path source = Files.writeString(InMemory.open().getPath("/f"), "text");
+    Path target = refusing("fsyncDirectory", Errno.EIO).resolve("f");
+
+    assertThatThrownBy(() -> Files.move(source, target)).hasMessageContaining("Input/output");
+    assertThat(Files.readString(source)).isEqualTo("text");
+  }
+
+  @Test
   void accessChecksOfAnUnrestrictedKeyDoNotAskTheCluster() {
     assertThat(Files.isWritable(refusing("mayOpen", Errno.EIO))).isTrue();
   }

@@ -357,6 +357,15 @@ final class TroupeFileSystemTest {
   }
 
   @Test
+  void aMoveOntoItselfThroughASecondFileSystemKeepsTheFile() throws IOException {
+    Path file = Files.writeString(root.resolve("f"), "text");
+
+    Files.move(file, InMemory.open(memory, 022).getPath("/f"), StandardCopyOption.REPLACE_EXISTING);
+
+    assertThat(Files.readString(file)).isEqualTo("text");
+  }
+
+  @Test
   void tellsItsSpace() throws IOException {
     FileStore store = Files.getFileStore(root);
 
