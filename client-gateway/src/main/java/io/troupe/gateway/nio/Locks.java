@@ -37,6 +37,9 @@ final class Locks {
     private final long request;
     private final AtomicBoolean isGivenBack = new AtomicBoolean();
 
+    /** Set by the thread that requests the lock, or by a close that comes first. */
+    private final AtomicBoolean isClaimed = new AtomicBoolean();
+
     /** Until then the thread that asks for it looks after it, and gives it back. */
     private volatile boolean isAnswered;
 
@@ -79,6 +82,7 @@ final class Locks {
 
   /** Waits until nobody else has a lock in the way. */
   FileLock acquire(Lock lock) throws IOException {
+    claim(lock);
     TroupeChannel channel = lock.channel;
     boolean locked = false;
     try {
@@ -103,6 +107,7 @@ final class Locks {
   @Nullable FileLock tryLock(TroupeChannel channel, long offset, long size, boolean shared)
       throws IOException {
     Lock lock = reserve(channel, offset, size, shared);
+    claim(lock);
     boolean locked = false;
     try {
       Result<Boolean> answer = ask(lock, false);
@@ -119,6 +124,12 @@ final class Locks {
       if (!locked) {
         release(lock);
       }
+    }
+  }
+
+  private static void claim(Lock lock) throws AsynchronousCloseException {
+    if (lock.isClaimed.getAndSet(true)) {
+      throw new AsynchronousCloseException();
     }
   }
 
@@ -205,7 +216,9 @@ final class Locks {
               .toList();
     }
     for (Lock lock : all) {
-      if (!fs.locks().giveUp(lock.request) && lock.isAnswered) {
+      if (!lock.isClaimed.getAndSet(true)) {
+        remove(lock); // its task is still queued, and may never run
+      } else if (!fs.locks().giveUp(lock.request) && lock.isAnswered) {
         release(lock);
       }
     }

@@ -44,6 +44,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Executors;
@@ -276,6 +277,23 @@ final class TroupeFileSystemTest {
     try (FileChannel again = FileChannel.open(file, WRITE)) {
       assertThat(again.tryLock()).isNotNull();
     }
+  }
+
+  @Test
+  void closingAnAsynchronousChannelFreesTheRangeOfAQueuedLock() throws IOException {
+    Path file = Files.createFile(root.resolve("f"));
+    OpenMode mode = OpenMode.of(Set.of(WRITE));
+    List<Runnable> queued = new ArrayList<>();
+    var channel = new AsyncChannel(fs.open(TroupePath.of(file), mode, 0), mode, queued::add);
+    var pending = channel.lock();
+
+    channel.close();
+
+    try (FileChannel again = FileChannel.open(file, WRITE)) {
+      assertThat(again.tryLock()).isNotNull();
+    }
+    queued.forEach(Runnable::run);
+    assertThatThrownBy(() -> pending.get()).hasCauseInstanceOf(ClosedChannelException.class);
   }
 
   @Test
