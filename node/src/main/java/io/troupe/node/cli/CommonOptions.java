@@ -17,6 +17,8 @@ import picocli.CommandLine.ScopeType;
 
 /** What every verb understands; may stand before or after the verb. */
 final class CommonOptions {
+  private final Map<String, String> keys = new LinkedHashMap<>();
+
   // Picocli copies options of scope INHERIT into the subcommands but sets them here.
 
   @Option(
@@ -32,7 +34,10 @@ final class CommonOptions {
       mapFallbackValue = "true",
       scope = ScopeType.INHERIT,
       description = "override one setting, for example -Dtroupe.node.port=2600")
-  Map<String, String> keys = new LinkedHashMap<>();
+  void addKeys(Map<String, String> given) {
+    // Picocli starts a new map after each subcommand name.
+    keys.putAll(given);
+  }
 
   @Option(
       names = "--key",

@@ -36,7 +36,7 @@ final class QuotaCommand implements Callable<Integer> {
   private static final String ROW = "%-10s %10s %10s %10s %10s  %s%n";
 
   @ParentCommand private @Nullable TroupeCommand parent;
-  @Mixin private final ClusterOptions cluster = new ClusterOptions();
+  @Mixin final ClusterOptions cluster = new ClusterOptions();
 
   @Parameters(
       paramLabel = "VOLUME",

@@ -8,6 +8,7 @@ import io.troupe.actors.quota.Quota;
 import io.troupe.gateway.client.TroupeVolume;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -86,7 +87,7 @@ final class QuotaSetCommand implements Callable<Integer> {
     }
     Optional<Account> owner = owner();
     try (Outside troupe =
-            Outside.connect(cluster, QuotaCommand.of(parent).load(ConfigFactory.empty()));
+            Outside.connect(cluster(), QuotaCommand.of(parent).load(ConfigFactory.empty()));
         TroupeVolume volume = troupe.await(troupe.client().openVolume(named.volume()))) {
       long directory = named.directory(troupe, volume);
       Account account =
@@ -102,6 +103,13 @@ final class QuotaSetCommand implements Callable<Integer> {
       tell(owner.map(o -> o + " in ").orElse("") + named, find(volume, account));
     }
     return 0;
+  }
+
+  /** {@code troupe quota} has a {@code --node} of its own, which stands before {@code set}. */
+  ClusterOptions cluster() {
+    return spec.commandLine().getParseResult().hasMatchedOption("--node")
+        ? cluster
+        : Objects.requireNonNull(parent).cluster;
   }
 
   private static Quota find(TroupeVolume volume, Account account) {

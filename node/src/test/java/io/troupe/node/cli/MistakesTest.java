@@ -292,4 +292,13 @@ final class MistakesTest {
         .contains("note     node 127.0.0.1:" + port + ": no process listens there yet")
         .contains("MISSING  node " + NO_NAME + ":2551: the name cannot be resolved");
   }
+
+  @Test
+  void settingsCountBeforeAndAfterTheSubcommand() {
+    String before = "-Dtroupe.directory.replicas=3 -Dtroupe.node.zone=a";
+
+    Run run = run((before + " config --changed -Dtroupe.node.zone=b").split(" ", -1));
+
+    assertThat(run.out()).contains("troupe.directory.replicas = 3", "troupe.node.zone = b");
+  }
 }
