@@ -5,10 +5,12 @@ import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigParseOptions;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.Optional;
+import java.util.regex.Pattern;
 
 /**
  * Puts the configuration of a process together. Later ones win: the defaults ({@code
@@ -17,6 +19,9 @@ import java.util.Optional;
  * {@link Schema}.
  */
 public final class Configuration {
+  /** HOCON does not end a line at a CR, so a comment would hide the settings after it. */
+  private static final Pattern BARE_CR = Pattern.compile("[^\\r\\n]\\r+[^\\r\\n]");
+
   private Configuration() {}
 
   /**
@@ -34,16 +39,15 @@ public final class Configuration {
             Configuration.class.getClassLoader(),
             "application",
             ConfigParseOptions.defaults().setAllowMissing(false));
-    Config fromFile = file.map(Configuration::parseFile).orElse(ConfigFactory.empty());
+    Schema schema = new Schema(defaults, ConfigFactory.defaultReference());
+    Config fromFile =
+        file.map(f -> schema.check(parseFile(f), f.toString())).orElse(ConfigFactory.empty());
     Config fromKeys = ConfigFactory.empty();
     for (Map.Entry<String, String> e : keys.entrySet()) {
       fromKeys = parseKey(e.getKey(), e.getValue()).withFallback(fromKeys);
     }
-    Schema schema = new Schema(defaults, ConfigFactory.defaultReference());
-    file.ifPresent(f -> schema.check(fromFile, f.toString()));
-    schema.check(fromKeys, Origin.COMMAND_LINE);
     return decided
-        .withFallback(fromKeys)
+        .withFallback(schema.check(fromKeys, Origin.COMMAND_LINE))
         .withFallback(fromFile)
         .withFallback(defaults)
         .withFallback(ConfigFactory.defaultReference())
@@ -58,7 +62,11 @@ public final class Configuration {
     try {
       return ConfigFactory.parseFile(file.toFile());
     } catch (ConfigException e) {
-      throw new ConfigurationException("cannot parse " + e.getMessage(), e);
+      String why = String.valueOf(e.getMessage());
+      if (e.origin() != null && why.contains("':'")) {
+        why = e.origin().description() + ": put a value that contains a colon in double quotes";
+      }
+      throw new ConfigurationException("cannot parse " + why, e);
     }
   }
 
@@ -76,6 +84,11 @@ public final class Configuration {
         throw new ConfigurationException(
             "the configuration file " + file + " is not UTF-8 text: save it as UTF-8");
       }
+    }
+    if (!file.toString().endsWith(".properties")
+        && BARE_CR.matcher(new String(bytes, StandardCharsets.UTF_8)).find()) {
+      throw new ConfigurationException(
+          "the configuration file " + file + " has CR line ends: save it with LF or CRLF");
     }
   }
 

@@ -2,12 +2,17 @@ package io.troupe.node.config;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
+import com.typesafe.config.ConfigRenderOptions;
 import com.typesafe.config.ConfigUtil;
 import com.typesafe.config.ConfigValue;
+import com.typesafe.config.ConfigValueFactory;
 import com.typesafe.config.ConfigValueType;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -23,8 +28,10 @@ final class Schema {
   /** Below it Pekko's own keys are passed through. */
   private static final String FREE = ROOT + ".dispatchers";
 
-  /** Of the letters of a name. */
-  private static final int MAX_SLIPS = 2;
+  /** HOCON takes these for part of the value. */
+  private static final Pattern WRONG_QUOTES = Pattern.compile("['„\\p{Pi}\\p{Pf}].*");
+
+  private static final Pattern SWITCH = Pattern.compile("(?i)true|false|on|off|yes|no|auto");
 
   private final Config defaults;
   private final Config inner;
@@ -41,23 +48,32 @@ final class Schema {
   }
 
   /**
-   * Throws {@link ConfigurationException} for the first key under {@code troupe} that does not fit.
+   * Returns the overrides with their units and booleans spelled as HOCON requires.
+   *
+   * @throws ConfigurationException for the first key that is unknown or has an invalid value
    */
-  void check(Config overrides, String source) {
-    overrides.root().forEach((key, value) -> checkFirstPart(key, value, source));
+  Config check(Config overrides, String source) {
+    for (Map.Entry<String, ConfigValue> e : overrides.root().entrySet()) {
+      if (!defaults.root().containsKey(e.getKey()) && !isVariable(e.getKey(), overrides)) {
+        checkFirstPart(e.getKey(), e.getValue(), source);
+        checkPrefix(e.getKey(), e.getValue(), source);
+      }
+    }
     if (!overrides.hasPath(ROOT)) {
-      return;
+      return overrides;
     }
     if (overrides.getValue(ROOT).valueType() != ConfigValueType.OBJECT) {
       throw new ConfigurationException(ROOT + " in " + source + " must be an object");
     }
+    Config checked = overrides;
     for (Map.Entry<String, ConfigValue> e : overrides.getConfig(ROOT).entrySet()) {
       String key = ROOT + "." + e.getKey();
       if (key.startsWith(FREE + ".")) {
         continue;
       }
-      checkKey(key, e.getValue(), source);
+      checked = checked.withValue(key, checkKey(key, e.getValue(), source));
     }
+    return checked;
   }
 
   /**
@@ -66,32 +82,48 @@ final class Schema {
    */
   private void checkFirstPart(String key, ConfigValue value, String source) {
     for (String known : defaults.root().keySet()) {
-      if (!defaults.root().containsKey(key) && distance(key, known) <= MAX_SLIPS) {
+      if (Spelling.resembles(key, known)) {
         throw new ConfigurationException(
             "unknown key " + key + where(value, source) + "; did you mean " + known + "?");
       }
     }
   }
 
-  /** How many letters are missing, too many or wrong (Levenshtein). */
-  private static int distance(String a, String b) {
-    int[] row = new int[b.length() + 1];
-    for (int j = 0; j <= b.length(); j++) {
-      row[j] = j;
-    }
-    for (int i = 1; i <= a.length(); i++) {
-      int diagonal = row[0];
-      row[0] = i;
-      for (int j = 1; j <= b.length(); j++) {
-        int swapped = diagonal + (a.charAt(i - 1) == b.charAt(j - 1) ? 0 : 1);
-        diagonal = row[j];
-        row[j] = Math.min(swapped, Math.min(row[j], row[j - 1]) + 1);
+  /** Refuses a setting that lacks the start of its name, because nothing would read it. */
+  private void checkPrefix(String first, ConfigValue value, String source) {
+    Config section = value.atKey(first);
+    List<String> keys = section.isResolved() ? keysOf(section).toList() : List.of(first);
+    for (String key : keys) {
+      String suffix = "." + key.toLowerCase(Locale.ROOT);
+      List<String> meant =
+          Stream.of(defaults, inner)
+              .flatMap(known -> keysOf(known.withOnlyPath(ROOT)))
+              .filter(name -> name.endsWith(suffix) && !name.startsWith(FREE))
+              .distinct()
+              .toList();
+      String unknown = "unknown key " + key + where(value, source);
+      if (!meant.isEmpty()) {
+        throw new ConfigurationException(
+            unknown + "; did you mean " + String.join(" or ", meant) + "?");
+      }
+      if (defaults.getObject(ROOT).containsKey(first)) {
+        throw new ConfigurationException(unknown + suggestion(ROOT + suffix));
       }
     }
-    return row[b.length()];
   }
 
-  private void checkKey(String key, ConfigValue value, String source) {
+  private static Stream<String> keysOf(Config config) {
+    return config.entrySet().stream().map(Map.Entry::getKey).sorted();
+  }
+
+  /** Whether a substitution refers to this top-level name, which makes the name a variable. */
+  private static boolean isVariable(String name, Config overrides) {
+    return Pattern.compile("\\$\\{\\??" + Pattern.quote(name) + "[.}]")
+        .matcher(overrides.root().render(ConfigRenderOptions.concise()))
+        .find();
+  }
+
+  private ConfigValue checkKey(String key, ConfigValue value, String source) {
     boolean isInner = !defaults.hasPathOrNull(key) && inner.hasPathOrNull(key);
     if (isInner) {
       LOG.warn(
@@ -105,7 +137,12 @@ final class Schema {
     }
     ConfigValue expected = (isInner ? inner : defaults).getValue(key);
     Kind kind = Kind.of(expected);
-    if (!kind.accepts(value)) {
+    ConfigValue checked = value;
+    if (Kind.TEXT.accepts(value) && value.unwrapped() instanceof String text) {
+      checkText(text, key + where(value, source));
+      checked = ConfigValueFactory.fromAnyRef(respell(text, expected)).withOrigin(value.origin());
+    }
+    if (!kind.accepts(checked)) {
       throw new ConfigurationException(
           key
               + where(value, source)
@@ -117,6 +154,33 @@ final class Schema {
               + expected.unwrapped()
               + ")");
     }
+    return checked;
+  }
+
+  private static void checkText(String text, String setting) {
+    if (text.indexOf('\uFFFD') >= 0) {
+      throw new ConfigurationException(setting + " is not UTF-8 text: save it as UTF-8");
+    }
+    if (WRONG_QUOTES.matcher(text).matches()) {
+      throw new ConfigurationException(
+          setting + " has the wrong quotation marks in " + text + ": use plain double quotes (\")");
+    }
+  }
+
+  private static String respell(String text, ConfigValue expected) {
+    if (SWITCH.matcher(text).matches()
+        && SWITCH.matcher(String.valueOf(expected.unwrapped())).matches()) {
+      return text.toLowerCase(Locale.ROOT);
+    }
+    Kind kind = Kind.of(expected);
+    if (kind.accepts(ConfigValueFactory.fromAnyRef(text))) {
+      return text;
+    }
+    return switch (kind) {
+      case DURATION -> Spelling.duration(text);
+      case SIZE -> Spelling.size(text);
+      case NUMBER, BOOLEAN, TEXT, LIST, OBJECT -> text;
+    };
   }
 
   private static String where(ConfigValue value, String source) {

@@ -1,5 +1,6 @@
 package io.troupe.node.config;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_16;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -13,6 +14,8 @@ import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class ConfigurationTest {
   @TempDir Path dir;
@@ -138,5 +141,74 @@ final class ConfigurationTest {
 
     assertThatThrownBy(() -> load(Optional.of(missing), Map.of()))
         .hasMessageContaining(missing.toString());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "directory.replicas, 3, did you mean troupe.directory.replicas?",
+    "mrc.max-batch, 3, did you mean troupe.mrc.max-batch?",
+    "zone, a, did you mean troupe.node.zone?",
+    "node.zoen, a, troupe.node has:",
+    "TROUPE.node.zone, a, did you mean troupe?",
+    "troupe.node.zone, “rack1”, use plain double quotes",
+  })
+  void refusesWhatWouldBeIgnoredOrMisread(String key, String value, String why) throws IOException {
+    Path f = file(key + " = " + value);
+
+    assertThatThrownBy(() -> load(Optional.of(f), Map.of())).hasMessageContaining(why);
+    assertThatThrownBy(() -> load(Optional.empty(), Map.of(key, value))).hasMessageContaining(why);
+  }
+
+  @Test
+  void aVariableMayBeNamedLikeASetting() throws IOException {
+    Path f = file("node.zone = DEBUG, pekko.loglevel = ${node.zone}, troupe.node.port = 1");
+
+    assertThat(load(Optional.of(f), Map.of()).getString("pekko.loglevel")).isEqualTo("DEBUG");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "troupe.osd.reserve, 1gib, 1GiB",
+    "troupe.osd.reserve, 256 KB, 256kB",
+    "troupe.osd.replace-after, 10min, 10m",
+    "troupe.osd.replace-after, 10 Seconds, 10 seconds",
+    "troupe.fuse.defer, False, false",
+    "troupe.osd.share-reads, OFF, off",
+    "troupe.node.zone, NO, NO",
+  })
+  void acceptsCommonSpellings(String key, String typed, String meant) throws IOException {
+    Path f = file(key + " = " + typed);
+
+    Config config = load(Optional.of(f), Map.of());
+
+    assertThat(config.getString(key)).isEqualTo(meant);
+    assertThat(Origin.of(config.getValue(key))).isEqualTo(f + " line 1");
+  }
+
+  @Test
+  void anAddressNeedsQuotes() throws IOException {
+    Path f = file("troupe.node.metrics = 127.0.0.1:9464");
+
+    assertThatThrownBy(() -> load(Optional.of(f), Map.of()))
+        .hasMessageEndingWith("put a value that contains a colon in double quotes");
+  }
+
+  @Test
+  void refusesCrLineEnds() throws IOException {
+    Path f = file("# comment\r\n\r\ntroupe.node.port = 1\r\n");
+    assertThat(load(Optional.of(f), Map.of()).getInt("troupe.node.port")).isOne();
+
+    Files.writeString(f, "# comment\rtroupe.node.port = 1\r");
+    assertThatThrownBy(() -> load(Optional.of(f), Map.of())).hasMessageContaining("CR line ends");
+  }
+
+  @Test
+  void acceptsLatin1OnlyInComments() throws IOException {
+    Path f = dir.resolve("t.conf");
+    Files.writeString(f, "troupe.node.port = 1 # München", ISO_8859_1);
+    assertThat(load(Optional.of(f), Map.of()).getInt("troupe.node.port")).isOne();
+
+    Files.writeString(f, "troupe.node.zone = München", ISO_8859_1);
+    assertThatThrownBy(() -> load(Optional.of(f), Map.of())).hasMessageContaining("not UTF-8");
   }
 }
