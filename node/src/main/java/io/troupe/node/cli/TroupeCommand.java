@@ -73,7 +73,12 @@ public final class TroupeCommand implements Runnable {
     line.setCaseInsensitiveEnumValuesAllowed(true);
     line.setExecutionExceptionHandler(TroupeCommand::explain);
     line.setParameterExceptionHandler(TroupeCommand::explainUsage);
-    return line.execute(args);
+    try {
+      return line.execute(TokenFiles.expand(args));
+    } catch (CommandFailure e) {
+      line.getErr().println("troupe: " + e.getMessage());
+      return CommandLine.ExitCode.SOFTWARE;
+    }
   }
 
   /**

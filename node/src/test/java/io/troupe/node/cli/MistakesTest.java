@@ -1,5 +1,6 @@
 package io.troupe.node.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -300,5 +301,20 @@ final class MistakesTest {
     Run run = run((before + " config --changed -Dtroupe.node.zone=b").split(" ", -1));
 
     assertThat(run.out()).contains("troupe.directory.replicas = 3", "troupe.node.zone = b");
+  }
+
+  @Test
+  void ofTokenFiles() throws IOException {
+    Path file = dir.resolve("token");
+    isOneLine(node("--join", "@" + file), "cannot read " + file);
+
+    Files.writeString(file, "\n");
+    isOneLine(node("--join", "@" + file), file + " is empty");
+
+    Files.writeString(file, "troupe1.secret", UTF_16);
+    isOneLine(node("--join", "@" + file), "save it as UTF-8");
+
+    Files.writeString(file, "-----BEGIN PRIVATE KEY-----");
+    isOneLine(node("--join", "@" + file), "does not start with a token");
   }
 }
