@@ -89,7 +89,7 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
     try (InputStream in = Files.newInputStream(file)) {
       return in.readNBytes(MOST_BYTES);
     } catch (NoSuchFileException e) {
-      throw new IOException(file + " does not exist", e);
+      throw new IOException("the file " + file + " does not exist", e);
     } catch (AccessDeniedException e) {
       throw new IOException("no permission to read " + file, e);
     } catch (IOException e) {

@@ -2,7 +2,8 @@ package io.troupe.node.cli;
 
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
-import com.typesafe.config.ConfigUtil;
+import io.troupe.node.config.Spelling;
+import java.util.Map;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
@@ -12,11 +13,11 @@ final class ByteSize {
 
   private ByteSize() {}
 
-  /** Reads a size. */
-  static final class Converter implements ITypeConverter<Integer> {
+  /** Reads an object size. That is a power of two, so 256KB can only mean 256KiB. */
+  static final class ObjectSizeConverter implements ITypeConverter<Integer> {
     @Override
     public Integer convert(String value) {
-      long bytes = parse(value);
+      long bytes = parse(value.replaceFirst("(?i)^([0-9]+ *[km])b$", "$1iB"));
       if (bytes != (int) bytes) {
         throw noSize(value);
       }
@@ -34,7 +35,7 @@ final class ByteSize {
 
   private static long parse(String value) {
     try {
-      return ConfigFactory.parseString("size = " + ConfigUtil.quoteString(value)).getBytes("size");
+      return ConfigFactory.parseMap(Map.of("size", Spelling.size(value))).getBytes("size");
     } catch (ConfigException | IllegalArgumentException e) {
       throw noSize(value);
     }

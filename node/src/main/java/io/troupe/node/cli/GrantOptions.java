@@ -113,7 +113,7 @@ final class GrantOptions {
   }
 
   private static Grant.Place place(Outside troupe, VolumePath named) throws InterruptedException {
-    try (TroupeVolume opened = troupe.await(troupe.client().openVolume(named.volume()))) {
+    try (TroupeVolume opened = named.open(troupe)) {
       long root = named.directory(troupe, opened);
       opened.quotas().enclose(root);
       return Grant.Place.called(named.toString(), opened.id(), root);

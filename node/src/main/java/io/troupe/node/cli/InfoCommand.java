@@ -33,6 +33,12 @@ final class InfoCommand implements Callable<Integer> {
       description = "search below PATH for this inode; logs identify files by volume and inode")
   private @Nullable Long inode;
 
+  @Option(
+      names = "--node",
+      paramLabel = "HOST[:PORT]",
+      description = "accepted and ignored, because the mount supplies the information")
+  @Nullable String node;
+
   @Override
   public Integer call() throws IOException {
     Path real = inode == null ? path.toRealPath() : find(path.toRealPath(), inode);

@@ -32,7 +32,8 @@ final class InviteCommand implements Callable<Integer> {
   @Option(
       names = "--roles",
       paramLabel = "ROLE",
-      split = ",",
+      split = " *, *",
+      splitSynopsisLabel = ",",
       description = "roles of the new node: ${COMPLETION-CANDIDATES}")
   private List<Role> roles = List.of();
 

@@ -33,7 +33,7 @@ final class MakeVolumeCommand implements Callable<Integer> {
   @Option(
       names = "--object-size",
       paramLabel = "SIZE",
-      converter = ByteSize.Converter.class,
+      converter = ByteSize.ObjectSizeConverter.class,
       description =
           "object size of new files: a power of two from 4KiB to 1MiB (default:"
               + " troupe.volume.object-size)")

@@ -40,7 +40,8 @@ final class NodeCommand implements Callable<Integer> {
   @Option(
       names = "--roles",
       paramLabel = "ROLE",
-      split = ",",
+      split = " *, *",
+      splitSynopsisLabel = ",",
       description =
           "roles of the node: ${COMPLETION-CANDIDATES} (default with --join: the roles in"
               + " the token)")

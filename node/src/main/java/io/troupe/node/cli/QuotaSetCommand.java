@@ -8,6 +8,7 @@ import io.troupe.actors.quota.Quota;
 import io.troupe.gateway.client.TroupeVolume;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.Callable;
@@ -38,7 +39,9 @@ final class QuotaSetCommand implements Callable<Integer> {
   @Spec private CommandSpec spec = CommandSpec.create();
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
-  @Parameters(paramLabel = VolumePath.LABEL, description = "the volume or directory to limit")
+  @Parameters(
+      paramLabel = VolumePath.LABEL,
+      description = "the volume or directory to limit, or a path in a mount (/PATH or ./PATH)")
   private String place = "";
 
   @Option(
@@ -73,7 +76,13 @@ final class QuotaSetCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    VolumePath named = VolumePath.parse(place);
+    boolean isLocal = place.matches("\\.{0,2}/.*");
+    Optional<MountedPath> mounted =
+        isLocal ? Optional.of(MountedPath.of(Path.of(place))) : Optional.empty();
+    VolumePath named =
+        mounted
+            .map(m -> new VolumePath(m.mount().volume(), m.inVolume()))
+            .orElseGet(() -> VolumePath.parse(place));
     if ((bytes == null && files == null)
         || (bytes != null && bytes < 0)
         || (files != null && files < 0)) {
@@ -88,7 +97,10 @@ final class QuotaSetCommand implements Callable<Integer> {
     Optional<Account> owner = owner();
     try (Outside troupe =
             Outside.connect(cluster(), QuotaCommand.of(parent).load(ConfigFactory.empty()));
-        TroupeVolume volume = troupe.await(troupe.client().openVolume(named.volume()))) {
+        TroupeVolume volume = named.open(troupe)) {
+      if (mounted.isPresent()) {
+        var unused = mounted.get().in(troupe, volume);
+      }
       long directory = named.directory(troupe, volume);
       Account account =
           owner.orElse(

@@ -196,7 +196,11 @@ final class ReplicasSetCommand implements Callable<Integer> {
       all.put("copiedBytes", copiedBytes.get());
       System.out.println(Json.of(all));
     } else {
-      System.out.println(text());
+      System.out.println(text() + failures(failed.get()));
     }
+  }
+
+  static String failures(long count) {
+    return count == 0 ? "" : "; " + count + " failed: run the command again to retry";
   }
 }

@@ -1,17 +1,22 @@
 package io.troupe.node.cli;
 
+import io.troupe.node.config.Spelling;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 import picocli.AutoComplete;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
+import picocli.CommandLine.TypeConversionException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
@@ -71,6 +76,10 @@ public final class TroupeCommand implements Runnable {
   public static int run(String... args) {
     CommandLine line = parserFor(args);
     line.setCaseInsensitiveEnumValuesAllowed(true);
+    line.registerConverter(int.class, wholeNumber(Integer::parseInt));
+    line.registerConverter(Integer.class, wholeNumber(Integer::parseInt));
+    line.registerConverter(long.class, wholeNumber(Long::parseLong));
+    line.registerConverter(Long.class, wholeNumber(Long::parseLong));
     line.setExecutionExceptionHandler(TroupeCommand::explain);
     line.setParameterExceptionHandler(TroupeCommand::explainUsage);
     try {
@@ -79,6 +88,17 @@ public final class TroupeCommand implements Runnable {
       line.getErr().println("troupe: " + e.getMessage());
       return CommandLine.ExitCode.SOFTWARE;
     }
+  }
+
+  private static <T> ITypeConverter<T> wholeNumber(Function<String, T> parse) {
+    return text -> {
+      try {
+        return parse.apply(text);
+      } catch (NumberFormatException e) {
+        String flaw = text.matches("-?[0-9]+") ? "out of range" : "not a whole number such as 1000";
+        throw new TypeConversionException("'" + text + "' is " + flaw);
+      }
+    };
   }
 
   /**
@@ -121,14 +141,35 @@ public final class TroupeCommand implements Runnable {
   /** One line, too: all that the verb knows would push it off the screen. */
   private static int explainUsage(ParameterException wrong, String[] args) {
     CommandLine line = wrong.getCommandLine();
-    List<String> similar =
-        wrong instanceof UnmatchedArgumentException u ? u.getSuggestions() : List.of();
+    CommandSpec spec = line.getCommandSpec();
+    String cause = String.valueOf(wrong.getMessage());
+    List<String> similar = List.of();
+    if (wrong instanceof UnmatchedArgumentException u && !u.getUnmatched().isEmpty()) {
+      if (u.isUnknownOption()) {
+        similar = u.getSuggestions();
+      } else if (!spec.subcommands().isEmpty() && spec.positionalParameters().isEmpty()) {
+        cause = "Unknown subcommand '" + u.getUnmatched().getFirst() + "'";
+        similar = similarTo(u.getUnmatched().getFirst(), spec);
+      }
+    }
     line.getErr()
         .printf(
             "troupe: %s%s; see %s --help%n",
-            Explanation.line(String.valueOf(wrong.getMessage())).replaceFirst("\\.$", ""),
+            Explanation.line(cause).replaceFirst("\\.$", ""),
             similar.isEmpty() ? "" : "; did you mean " + String.join(" or ", similar) + "?",
-            line.getCommandSpec().qualifiedName());
+            spec.qualifiedName());
     return CommandLine.ExitCode.USAGE;
+  }
+
+  /** Picocli suggests any subcommand that shares two adjacent letters with the typed word. */
+  private static List<String> similarTo(String typed, CommandSpec parent) {
+    if (parent.optionsMap().containsKey("--" + typed)) {
+      return List.of("--" + typed);
+    }
+    return parent.subcommands().entrySet().stream()
+        .filter(e -> !e.getValue().getCommandSpec().usageMessage().hidden())
+        .map(Map.Entry::getKey)
+        .filter(name -> name.startsWith(typed) || Spelling.resembles(typed, name))
+        .toList();
   }
 }

@@ -1,5 +1,7 @@
 package io.troupe.node.cli;
 
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.FsException;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.gateway.client.TroupeVolume;
 
@@ -14,9 +16,28 @@ record VolumePath(String volume, String path) {
         : new VolumePath(text.substring(0, colon), text.substring(colon + 1));
   }
 
+  TroupeVolume open(Outside troupe) throws InterruptedException {
+    try {
+      return troupe.await(troupe.client().openVolume(volume));
+    } catch (FsException e) {
+      if (e.errno() == Errno.ENOENT && volume.matches(".*[:/].*")) {
+        throw new CommandFailure("no volume " + volume + "; name a directory as VOLUME:/PATH", e);
+      }
+      throw e;
+    }
+  }
+
   /** Its inode; throws where it is no directory. */
   long directory(Outside troupe, TroupeVolume opened) throws InterruptedException {
-    Attributes found = troupe.await(opened.stat(path));
+    Attributes found;
+    try {
+      found = troupe.await(opened.stat(path));
+    } catch (FsException e) {
+      if (e.errno() == Errno.ENOENT) {
+        throw new CommandFailure("volume " + volume + " has no " + path + ": create it first", e);
+      }
+      throw e;
+    }
     if (!found.isDirectory()) {
       throw new CommandFailure(this + " is not a directory");
     }

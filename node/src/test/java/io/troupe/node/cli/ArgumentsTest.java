@@ -2,9 +2,11 @@ package io.troupe.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.directory.Role;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -43,5 +45,27 @@ final class ArgumentsTest {
     CommandLine node = parse(TokenFiles.expand("node", "--join", file));
 
     assertThat(node.getParseResult().hasMatchedOption("--port")).isTrue();
+  }
+
+  @Test
+  void acceptsSizesInAnyCase() {
+    assertThat(new ByteSize.LongConverter().convert("10gb")).isEqualTo(10_000_000_000L);
+    assertThat(new ByteSize.LongConverter().convert("10 G")).isEqualTo(10L << 30);
+    assertThat(new ByteSize.ObjectSizeConverter().convert("256KB")).isEqualTo(256 << 10);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"node", "invite"})
+  void acceptsBlanksBetweenRoles(String subcommand) {
+    CommandLine line = parse(subcommand, "--roles", "DIR, MRC");
+
+    List<Role> roles = line.getCommandSpec().findOption("--roles").getValue();
+
+    assertThat(roles).containsExactly(Role.DIR, Role.MRC);
+  }
+
+  @Test
+  void infoAcceptsANode() {
+    assertThat(parse("info", "f", "--node", "a").getUnmatchedArguments()).isEmpty();
   }
 }

@@ -1,15 +1,19 @@
 package io.troupe.node.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
+import io.troupe.actors.security.KeyFile;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class ExplanationTest {
   @Test
@@ -49,5 +53,20 @@ final class ExplanationTest {
   void ofADefectThereIsNone() {
     assertThat(Explanation.of(new NullPointerException("x"))).isEmpty();
     assertThat(Explanation.of(new ExecutionException(new ClassCastException("x")))).isEmpty();
+  }
+
+  @Test
+  void aMissingKeyHasOneCause(@TempDir Path dir) {
+    Path file = dir.resolve("laptop.pem");
+    String detail = String.valueOf(catchThrowable(() -> new KeyFile(file).read()).getMessage());
+
+    assertThat(Explanation.of(new FsException(Errno.EACCES, detail)))
+        .contains("the file " + file + " does not exist");
+  }
+
+  @Test
+  void replicasSetCountsItsFailures() {
+    assertThat(ReplicasSetCommand.failures(0)).isEmpty();
+    assertThat(ReplicasSetCommand.failures(2)).contains("2 failed", "run the command again");
   }
 }

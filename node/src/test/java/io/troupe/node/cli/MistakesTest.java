@@ -131,7 +131,12 @@ final class MistakesTest {
   @ParameterizedTest
   @CsvSource({
     "status --nosuch, 'Unknown option: ''--nosuch''', troupe status --help",
-    "quorum, 'Unmatched argument at index 0: ''quorum''', troupe --help",
+    "quorum, 'Unknown subcommand ''quorum''; see', troupe --help",
+    "STATUS, 'did you mean status?', troupe --help",
+    "version, 'did you mean --version?', troupe --help",
+    "osd lsit, 'did you mean list?', troupe osd --help",
+    "quota set v --files 1M, 'is not a whole number', troupe quota set --help",
+    "mkvol a --width 9999999999, 'is out of range', troupe mkvol --help",
     "help nosuch, 'Unknown subcommand ''nosuch''; ', troupe --help",
     "mkvol, 'Missing required parameter: ''NAME''', troupe mkvol --help",
     "mkvol a --mode 999, 'must be octal, such as 755, not 999', troupe mkvol --help",
@@ -237,6 +242,7 @@ final class MistakesTest {
   void ofFilesThatAreNotThere() {
     isOneLine(run("info", dir.resolve("f").toString()), dir.resolve("f") + " does not exist");
     isOneLine(run("info", dir.toString()), "is not in a mounted Troupe volume");
+    isOneLine(run("quota", "set", dir.toString()), "is not in a mounted Troupe volume");
     isOneLine(run("umount", dir.toString()), "no Troupe volume is mounted on");
   }
 
