@@ -1,6 +1,8 @@
 package io.troupe.node;
 
 import io.troupe.node.cli.TroupeCommand;
+import java.io.PrintStream;
+import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.KeyPairGenerator;
 import javax.net.ssl.KeyManager;
@@ -15,6 +17,10 @@ public final class Main {
 
   public static void main(String[] args) {
     Thread.ofPlatform().daemon().name("load-tls").start(Main::loadTls);
+    if (!System.out.charset().equals(StandardCharsets.UTF_8)) {
+      // JSON must be UTF-8, and other character sets cannot show every file name.
+      System.setOut(new PrintStream(System.out, true, StandardCharsets.UTF_8));
+    }
     // No option has these types, and picocli would load their converters by reflection.
     System.setProperty("picocli.converters.excludes", "java.sql.*,java.time.*");
     // One thread sets logging up, before many begin to log.

@@ -5,6 +5,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.NameText;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.delegation.Foreseen;
@@ -311,9 +312,9 @@ final class Courier {
       around.holder().dropClaims(partition.number());
     }
     if (!taken.conflicts().isEmpty()) {
-      taken
-          .conflicts()
-          .forEach(what -> LOG.error("partition={} event=conflict detail=\"{}\"", partition, what));
+      for (String what : taken.conflicts()) {
+        LOG.error("partition={} event=conflict detail={}", partition, NameText.quote(what));
+      }
       conflict.run();
       around.holder().misled(partition.number());
     }

@@ -4,6 +4,7 @@ import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.fs.NameText;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import java.time.Duration;
@@ -110,9 +111,11 @@ final class AuditCommand implements Callable<Integer> {
         e.errno() == 0
             ? "ok"
             : e.errno() == AuditEntry.BEGUN ? "begun" : Errno.ofCode(e.errno()).name());
-    all.put("path", paths.of(e.target()));
-    if (e.to().isPresent() && !e.makes()) {
-      all.put("to", paths.of(e.to().get()));
+    String path = paths.of(e.target());
+    Json.putPath(all, "path", path);
+    String to = e.to().isPresent() && !e.makes() ? paths.of(e.to().get()) : "";
+    if (!to.isEmpty()) {
+      Json.putPath(all, "to", to);
     }
     if (!e.detail().isEmpty()) {
       all.put("detail", e.detail());
@@ -122,7 +125,7 @@ final class AuditCommand implements Callable<Integer> {
       System.out.println(Json.of(all));
     } else {
       System.out.println(
-          Words.oneLine(
+          NameText.escape(
               "%-24s %-16s %5s %-11s %-7s %s%s%s"
                   .formatted(
                       all.get("time"),
@@ -130,8 +133,8 @@ final class AuditCommand implements Callable<Integer> {
                       all.getOrDefault("uid", "-"),
                       all.get("action"),
                       all.get("result"),
-                      all.get("path"),
-                      all.containsKey("to") ? " -> " + all.get("to") : "",
+                      path,
+                      to.isEmpty() ? "" : " -> " + to,
                       e.detail().isEmpty() ? "" : " (" + e.detail() + ")")));
     }
   }

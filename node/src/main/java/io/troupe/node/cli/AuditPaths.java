@@ -4,6 +4,7 @@ import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.NameText;
 import io.troupe.actors.id.FileId;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import java.util.ArrayDeque;
@@ -64,13 +65,13 @@ final class AuditPaths {
   String of(AuditEntry.Target target) throws InterruptedException {
     Deque<String> parts = new ArrayDeque<>();
     if (!target.name().equals(Name.NONE)) {
-      parts.push("/" + target.name());
+      parts.push("/" + NameText.decode(target.name().bytes()));
     }
     long at = target.inode();
     for (AuditEntry.Target name = names.get(at);
         name != null && parts.size() < DEEPEST;
         name = names.get(at)) {
-      parts.push("/" + name.name());
+      parts.push("/" + NameText.decode(name.name().bytes()));
       at = name.inode();
     }
     parts.push(at == FileId.ROOT_INODE ? "" : present.pathOf(at).orElse("#" + at));

@@ -2,6 +2,7 @@ package io.troupe.node.cli;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.NameText;
 import io.troupe.gateway.fs.CheckedContent;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -84,6 +85,6 @@ final class CheckedTree {
 
   private void bad(String path, String why) {
     bad++;
-    tell.accept(path + ": " + why);
+    tell.accept(NameText.escape(path) + ": " + why);
   }
 }

@@ -5,6 +5,7 @@ import com.typesafe.config.ConfigValueFactory;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.fs.NameText;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.volume.VolumeFeature;
 import java.util.LinkedHashMap;
@@ -17,6 +18,22 @@ final class Json {
 
   static String of(Object plain) {
     return ConfigValueFactory.fromAnyRef(plain).render(ConfigRenderOptions.concise());
+  }
+
+  /**
+   * Adds a path made by {@link NameText#decode}. Strict JSON parsers accept only valid Unicode, so
+   * a path that is not UTF-8 gets replacement characters, and a second field has its exact form.
+   */
+  static void putPath(Map<String, Object> object, String key, String path) {
+    int[] codePoints =
+        path.codePoints()
+            .map(c -> Character.getType(c) == Character.SURROGATE ? 0xFFFD : c)
+            .toArray();
+    String valid = new String(codePoints, 0, codePoints.length);
+    object.put(key, valid);
+    if (!valid.equals(path)) {
+      object.put(key + "Escaped", NameText.escape(path));
+    }
   }
 
   static Map<String, Object> volume(VolumeRecord v) {

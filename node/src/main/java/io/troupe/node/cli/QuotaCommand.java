@@ -6,6 +6,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.NameText;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.Quota;
@@ -14,6 +15,7 @@ import io.troupe.gateway.fs.VolumeFileSystem;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -96,7 +98,7 @@ final class QuotaCommand implements Callable<Integer> {
           limit.bytes() == 0 ? "-" : ByteSize.show(limit.bytes()),
           used.files(),
           limit.files() == 0 ? "-" : Long.toString(limit.files()),
-          r.volume() + (r.name().isEmpty() ? "" : ":" + Words.oneLine(r.name())));
+          r.volume() + (r.name().isEmpty() ? "" : ":" + NameText.escape(r.name())));
     }
     return 0;
   }
@@ -138,7 +140,7 @@ final class QuotaCommand implements Callable<Integer> {
       Optional<DirectoryEntry> found =
           page.entries().stream().filter(e -> e.attributes().inode() == inode).findAny();
       if (found.isPresent() || page.last()) {
-        return found.map(e -> e.name().toString()).orElse("#" + inode);
+        return found.map(e -> NameText.decode(e.name().bytes())).orElse("#" + inode);
       }
       after = page.next();
     }
@@ -146,20 +148,14 @@ final class QuotaCommand implements Callable<Integer> {
 
   private static Map<String, Object> forMachines(Row r) {
     Quota q = r.quota();
-    return Map.of(
-        "volume",
-        r.volume(),
-        "of",
-        r.kind(),
-        "name",
-        r.name(),
-        "bytes",
-        q.used().bytes(),
-        "limitBytes",
-        q.limit().bytes(),
-        "files",
-        q.used().files(),
-        "limitFiles",
-        q.limit().files());
+    Map<String, Object> row = new LinkedHashMap<>();
+    row.put("volume", r.volume());
+    row.put("of", r.kind());
+    Json.putPath(row, "name", r.name());
+    row.put("bytes", q.used().bytes());
+    row.put("limitBytes", q.limit().bytes());
+    row.put("files", q.used().files());
+    row.put("limitFiles", q.limit().files());
+    return row;
   }
 }

@@ -4,6 +4,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.DirectoryEntry;
+import io.troupe.actors.fs.NameText;
 import io.troupe.actors.volume.DirectoryPage;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -68,7 +69,8 @@ final class TreeWalk {
   }
 
   private void entry(Directory d, DirectoryEntry e) throws InterruptedException {
-    String path = (d.path().endsWith("/") ? d.path() : d.path() + "/") + e.name();
+    String name = NameText.decode(e.name().bytes());
+    String path = (d.path().endsWith("/") ? d.path() : d.path() + "/") + name;
     long inode = e.attributes().inode();
     switch (e.attributes().type()) {
       case DIRECTORY -> directories.push(new Directory(inode, path));
@@ -91,7 +93,8 @@ final class TreeWalk {
   }
 
   static FsException failure(String path, Result.Failed<?> f) {
-    return new FsException(f.errno(), f.detail().isEmpty() ? path : path + ": " + f.detail());
+    String shown = NameText.escape(path);
+    return new FsException(f.errno(), f.detail().isEmpty() ? shown : shown + ": " + f.detail());
   }
 
   /** Each step has its limit. */

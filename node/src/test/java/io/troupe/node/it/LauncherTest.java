@@ -145,4 +145,13 @@ final class LauncherTest {
     assertThat(outcome.status()).isOne();
     assertThat(outcome.output()).endsWith("the build failed:\nno compiler\n");
   }
+
+  @Test
+  void givesTheJvmAUtf8LocaleIfTheCallerHasNone() {
+    Shell.run(dir, "echo 'locale charmap' >>jdk/bin/java");
+
+    assertThat(start("LC_ALL= LC_CTYPE= LANG=")).endsWith("\nUTF-8\n");
+    assertThat(start("LC_ALL=C")).endsWith("\nUTF-8\n");
+    assertThat(start("LC_ALL= LC_CTYPE= LANG=xx_XX.UTF-8")).endsWith("\nUTF-8\n");
+  }
 }

@@ -1,0 +1,47 @@
+package io.troupe.node.cli;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.audit.AuditEntry;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.NameText;
+import io.troupe.actors.id.FileId;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** Different file names look different in tables, JSON and logs. */
+final class FileNamesTest {
+  private static String auditPath(Name name) throws InterruptedException {
+    AuditPaths paths = new AuditPaths(inode -> Optional.empty());
+    return paths.of(new AuditEntry.Target(FileId.ROOT_INODE, name));
+  }
+
+  @Test
+  void invalidBytesAreKept() throws InterruptedException {
+    String path = auditPath(Name.of(new byte[] {(byte) 0xff, 'x', (byte) 0xc3}));
+    Map<String, Object> json = new HashMap<>();
+
+    Json.putPath(json, "path", path);
+
+    assertThat(json).isEqualTo(Map.of("path", "/\uFFFDx\uFFFD", "pathEscaped", "/\\xffx\\xc3"));
+  }
+
+  @Test
+  void validNamesAreUnchanged() throws InterruptedException {
+    String name = "Größe" + Character.toString(0x1F4C1); // its low surrogate is U+DCC1
+    Map<String, Object> json = new HashMap<>();
+
+    Json.putPath(json, "path", auditPath(Name.of(name)));
+
+    assertThat(json).isEqualTo(Map.of("path", "/" + name));
+    assertThat(NameText.escape(name)).isEqualTo(name);
+  }
+
+  @Test
+  void aNameStaysOneValueOfALogLine() {
+    assertThat(NameText.quote("a\n\"\\")).isEqualTo("\"a\\x0a\\x22\\x5c\"");
+    assertThat(NameText.escape(Character.toString(0x85))).isEqualTo("\\xc2\\x85");
+  }
+}
