@@ -2,14 +2,19 @@ package io.troupe.node.cli;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumePolicy;
+import io.troupe.node.config.Origin;
 import io.troupe.node.runtime.ProcessUser;
+import java.util.List;
 import java.util.Locale;
-import java.util.Optional;
 import java.util.concurrent.Callable;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -23,6 +28,7 @@ import picocli.CommandLine.TypeConversionException;
 @Command(name = "mkvol", description = "Create a volume.", mixinStandardHelpOptions = true)
 final class MakeVolumeCommand implements Callable<Integer> {
   private static final int OCTAL = 8;
+  private static final String METADATA_REPLICAS = "troupe.volume.metadata-replicas";
 
   @ParentCommand private @Nullable TroupeCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
@@ -59,7 +65,8 @@ final class MakeVolumeCommand implements Callable<Integer> {
       paramLabel = "N",
       description =
           "number of MRCs that store the volume's metadata (default:"
-              + " troupe.volume.metadata-replicas)")
+              + " troupe.volume.metadata-replicas if you set it, or else the number of data"
+              + " replicas, limited to the online MRCs)")
   private @Nullable Integer metadataReplicas;
 
   @Option(
@@ -123,15 +130,16 @@ final class MakeVolumeCommand implements Callable<Integer> {
     } catch (IllegalArgumentException e) {
       throw new CommandFailure(String.valueOf(e.getMessage()), e);
     }
-    int metadata =
-        metadataReplicas != null
-            ? metadataReplicas
-            : config.getInt("troupe.volume.metadata-replicas");
     int parts = partitions != null ? partitions : config.getInt("troupe.volume.partitions");
     try (Outside troupe = Outside.connectAdmin(cluster, config)) {
+      DirectoryView view = troupe.ask(troupe.admin()::status);
+      int metadata =
+          metadataReplicas != null
+              ? metadataReplicas
+              : defaultMetadataReplicas(config, policy.replicas(), view);
       VolumeRecord v = troupe.await(troupe.admin().createVolume(name, policy, metadata, parts));
       System.out.println(made(v));
-      warning(policy.replicas()).ifPresent(System.err::println);
+      System.err.println(faultTolerance(v, view)); // scripts parse standard output
     }
     return 0;
   }
@@ -148,13 +156,33 @@ final class MakeVolumeCommand implements Callable<Integer> {
             Words.count(v.members().size(), "MRC"));
   }
 
-  /** Who asks for one copy more mostly wants to be able to lose one. */
-  static Optional<String> warning(int copies) {
-    return copies == 2
-        ? Optional.of(
-            "2 replicas need both OSDs online: if one is lost, the data stays unavailable"
-                + " although the other has a copy. 3 replicas tolerate the loss of one OSD")
-        : Optional.empty();
+  /** The setting if it is given, or else one for each data replica, as far as MRCs are online. */
+  static int defaultMetadataReplicas(Config config, int dataReplicas, DirectoryView view) {
+    return Origin.isDefault(config.getValue(METADATA_REPLICAS))
+        ? Math.clamp(view.online(Role.MRC).size(), 1, dataReplicas)
+        : config.getInt(METADATA_REPLICAS);
+  }
+
+  /** Data, metadata and the DIR each need a majority, so the smallest group sets the limit. */
+  static String faultTolerance(VolumeRecord v, DirectoryView view) {
+    int data = v.policy().replicas();
+    int metadata = v.partitions().getFirst().members().size();
+    int dir = view.keepers().map(group -> group.members().size()).orElse(1);
+    int failures = (Math.min(data, Math.min(metadata, dir)) - 1) / 2;
+    String counts = " (replicas: data %d, metadata %d, DIR %d)".formatted(data, metadata, dir);
+    if (failures == 0) {
+      return "This volume may not survive the loss of a node" + counts + "; that takes 3 of each";
+    }
+    boolean isCrowded = Stream.of(Role.DIR, Role.MRC, Role.OSD).anyMatch(r -> shareAHost(view, r));
+    return "This volume survives the loss of any "
+        + Words.count(failures, "node")
+        + counts
+        + (isCrowded ? ", but some nodes share a host and can fail together" : "");
+  }
+
+  private static boolean shareAHost(DirectoryView view, Role role) {
+    List<ServiceStatus> nodes = view.online(role);
+    return nodes.stream().map(node -> node.record().host()).distinct().count() < nodes.size();
   }
 
   /** As the configuration has it. */

@@ -14,6 +14,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
@@ -73,7 +74,7 @@ final class ReplicasSetCommand implements Callable<Integer> {
     if (copies < 1 || copies > 7) {
       throw new CommandFailure("the number of replicas must be 1 to 7, not " + copies);
     }
-    MakeVolumeCommand.warning(copies).ifPresent(System.err::println);
+    warning(copies).ifPresent(System.err::println);
     Path real = path.toRealPath();
     if (!Files.isDirectory(real) && !Files.isRegularFile(real)) {
       throw new CommandFailure(path + " is neither a regular file nor a directory");
@@ -202,5 +203,14 @@ final class ReplicasSetCommand implements Callable<Integer> {
 
   static String failures(long count) {
     return count == 0 ? "" : "; " + count + " failed: run the command again to retry";
+  }
+
+  /** Users who ask for a second replica usually expect to survive the loss of one. */
+  static Optional<String> warning(int copies) {
+    return copies == 2
+        ? Optional.of(
+            "2 replicas need both OSDs online: if one is lost, the data stays unavailable"
+                + " although the other has a copy. 3 replicas tolerate the loss of one OSD")
+        : Optional.empty();
   }
 }

@@ -383,11 +383,11 @@ class ConcernsTest {
   }
 
   @Test
-  void whoMakesAVolumeHearsWhatTwoCopiesAreGoodFor() {
-    assertThat(MakeVolumeCommand.warning(2))
+  void replicasSetWarnsAboutTwoReplicas() {
+    assertThat(ReplicasSetCommand.warning(2))
         .hasValueSatisfying(w -> assertThat(w).contains("unavailable", "3 replicas"));
-    assertThat(MakeVolumeCommand.warning(1)).isEmpty();
-    assertThat(MakeVolumeCommand.warning(3)).isEmpty();
+    assertThat(ReplicasSetCommand.warning(1)).isEmpty();
+    assertThat(ReplicasSetCommand.warning(3)).isEmpty();
   }
 
   private static List<String> of(
