@@ -76,7 +76,7 @@ final class QuotaSetCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
-    boolean isLocal = place.matches("\\.{0,2}/.*");
+    boolean isLocal = place.matches("\\.{1,2}|\\.{0,2}/.*");
     Optional<MountedPath> mounted =
         isLocal ? Optional.of(MountedPath.of(Path.of(place))) : Optional.empty();
     VolumePath named =

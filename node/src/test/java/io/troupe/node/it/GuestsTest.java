@@ -263,6 +263,13 @@ final class GuestsTest {
   }
 
   @Test
+  void quotaSetExplainsAWrongDirectory() throws IOException {
+    assertThat(teams.output("no volume", "quota set home/a --files 5")).contains("VOLUME:/PATH");
+    assertThat(teams.output("has no", "quota set home:/missing --files 5"))
+        .contains("volume home has no /missing: create it first");
+  }
+
+  @Test
   void aQuotaRefusesTheWriteAndShowsInDf() throws IOException {
     Shell.run(mount, ALICE + "sh -c 'mkdir small && head -c 1048576 /dev/zero >small/before'");
     assertThat(teams.output("has", "quota set home:/a/small --bytes 8MiB --files 5"))
