@@ -66,7 +66,7 @@ final class MakeVolumeCommand implements Callable<Integer> {
       description =
           "number of MRCs that store the volume's metadata (default:"
               + " troupe.volume.metadata-replicas if you set it, or else the number of data"
-              + " replicas, limited to the online MRCs)")
+              + " replicas, limited to the online MRCs and rounded to an odd number)")
   private @Nullable Integer metadataReplicas;
 
   @Option(
@@ -156,11 +156,20 @@ final class MakeVolumeCommand implements Callable<Integer> {
             Words.count(v.members().size(), "MRC"));
   }
 
-  /** The setting if it is given, or else one for each data replica, as far as MRCs are online. */
+  /**
+   * The setting if it is given, or else one for each data replica, as far as MRCs are online. That
+   * number is made odd, because an even group tolerates no more failures than the next smaller one.
+   */
   static int defaultMetadataReplicas(Config config, int dataReplicas, DirectoryView view) {
-    return Origin.isDefault(config.getValue(METADATA_REPLICAS))
-        ? Math.clamp(view.online(Role.MRC).size(), 1, dataReplicas)
-        : config.getInt(METADATA_REPLICAS);
+    if (!Origin.isDefault(config.getValue(METADATA_REPLICAS))) {
+      return config.getInt(METADATA_REPLICAS);
+    }
+    int online = view.online(Role.MRC).size();
+    int count = Math.clamp(online, 1, dataReplicas);
+    if (count % 2 != 0) {
+      return count;
+    }
+    return online > count ? count + 1 : count - 1;
   }
 
   /** Data, metadata and the DIR each need a majority, so the smallest group sets the limit. */

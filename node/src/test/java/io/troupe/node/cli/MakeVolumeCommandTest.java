@@ -78,7 +78,7 @@ final class MakeVolumeCommandTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"3, 5, 3", "3, 2, 2", "3, 1, 1", "3, 0, 1", "1, 3, 1"})
+  @CsvSource({"3, 5, 3", "3, 2, 1", "3, 0, 1", "1, 3, 1", "2, 3, 3", "2, 2, 1", "5, 4, 3"})
   void metadataReplicasFollowDataReplicasUnlessSet(int replicas, int mrcs, int expected) {
     Map<String, String> one = Map.of("troupe.volume.metadata-replicas", "1");
 
