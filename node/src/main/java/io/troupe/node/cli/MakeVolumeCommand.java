@@ -82,9 +82,9 @@ final class MakeVolumeCommand implements Callable<Integer> {
       paramLabel = "WHEN",
       converter = DurabilityConverter.class,
       description =
-          "when metadata changes reach the disk: always (before they are acknowledged) or"
-              + " interval (within troupe.mrc.sync-interval, or at an fsync) (default:"
-              + " troupe.mrc.durability on the master of the DIR)")
+          "when metadata changes and the data of closed files reach the disk: always (before they"
+              + " are acknowledged) or interval (within troupe.mrc.sync-interval, or at an fsync)"
+              + " (default: troupe.mrc.durability on the master of the DIR)")
   private @Nullable MetadataDurability durability;
 
   @Option(
