@@ -20,7 +20,7 @@ final class TokenFiles {
 
   /** Marks a file with further arguments, which is left to picocli. */
   private static final Pattern OPTION =
-      Pattern.compile("(^|\\s)(--[a-z][a-z-]{2,}(=|\\s|$)|-D\\w+\\.)");
+      Pattern.compile("(^|\\s)((--[a-z][a-z-]{2,}|-v)(=|\\s|$)|-D\\s*[\\w-]+[.=]|@)");
 
   private TokenFiles() {}
 

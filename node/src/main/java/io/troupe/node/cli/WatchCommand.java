@@ -1,7 +1,6 @@
 package io.troupe.node.cli;
 
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.fs.NameText;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.gateway.client.TroupeWatch;
 import io.troupe.gateway.watch.FileChange;
@@ -91,7 +90,8 @@ final class WatchCommand implements Callable<Integer> {
   private String line(FileChange change) {
     String names =
         change.from().map(from -> below(from) + " -> ").orElse("") + below(change.path());
-    return "%s %-10s %s".formatted(change.cursor(), kind(change), NameText.escape(names));
+    return "%s %-10s %s"
+        .formatted(change.cursor(), kind(change), names.replaceAll("\\p{Cntrl}", "?"));
   }
 
   private String json(FileChange change) {

@@ -20,7 +20,7 @@ import java.util.regex.Pattern;
  */
 public final class Configuration {
   /** HOCON does not end a line at a CR, so a comment would hide the settings after it. */
-  private static final Pattern BARE_CR = Pattern.compile("[^\\r\\n]\\r+[^\\r\\n]");
+  private static final Pattern BARE_CR = Pattern.compile("[^\\r\\n]\\r[\\r\\h]*[^\\s#]");
 
   private Configuration() {}
 
@@ -39,15 +39,17 @@ public final class Configuration {
             Configuration.class.getClassLoader(),
             "application",
             ConfigParseOptions.defaults().setAllowMissing(false));
-    Schema schema = new Schema(defaults, ConfigFactory.defaultReference());
-    Config fromFile =
-        file.map(f -> schema.check(parseFile(f), f.toString())).orElse(ConfigFactory.empty());
+    Config fromFile = file.map(Configuration::parseFile).orElse(ConfigFactory.empty());
     Config fromKeys = ConfigFactory.empty();
     for (Map.Entry<String, String> e : keys.entrySet()) {
       fromKeys = parseKey(e.getKey(), e.getValue()).withFallback(fromKeys);
     }
+    Schema schema = new Schema(defaults, ConfigFactory.defaultReference());
+    if (file.isPresent()) {
+      fromFile = schema.check(fromFile, file.get().toString(), fromKeys);
+    }
     return decided
-        .withFallback(schema.check(fromKeys, Origin.COMMAND_LINE))
+        .withFallback(schema.check(fromKeys, Origin.COMMAND_LINE, fromFile))
         .withFallback(fromFile)
         .withFallback(defaults)
         .withFallback(ConfigFactory.defaultReference())

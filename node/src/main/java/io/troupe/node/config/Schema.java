@@ -29,7 +29,8 @@ final class Schema {
   private static final String FREE = ROOT + ".dispatchers";
 
   /** HOCON takes these for part of the value. */
-  private static final Pattern WRONG_QUOTES = Pattern.compile("['„\\p{Pi}\\p{Pf}].*");
+  private static final Pattern WRONG_QUOTES =
+      Pattern.compile("['„\\p{Pi}\\p{Pf}].*['\\p{Pi}\\p{Pf}]");
 
   private static final Pattern SWITCH = Pattern.compile("(?i)true|false|on|off|yes|no|auto");
 
@@ -50,11 +51,14 @@ final class Schema {
   /**
    * Returns the overrides with their units and booleans spelled as HOCON requires.
    *
+   * @param others overrides from another source, which may refer to variables defined in this one
    * @throws ConfigurationException for the first key that is unknown or has an invalid value
    */
-  Config check(Config overrides, String source) {
+  Config check(Config overrides, String source, Config others) {
     for (Map.Entry<String, ConfigValue> e : overrides.root().entrySet()) {
-      if (!defaults.root().containsKey(e.getKey()) && !isVariable(e.getKey(), overrides)) {
+      if (!defaults.root().containsKey(e.getKey())
+          && !isVariable(e.getKey(), overrides)
+          && !isVariable(e.getKey(), others)) {
         checkFirstPart(e.getKey(), e.getValue(), source);
         checkPrefix(e.getKey(), e.getValue(), source);
       }
@@ -89,7 +93,10 @@ final class Schema {
     }
   }
 
-  /** Refuses a setting that lacks the start of its name, because nothing would read it. */
+  /**
+   * Refuses a setting that lacks {@code troupe.}, because nothing would read it. A key that only
+   * resembles a setting gets a warning, because it may be an unused variable or another program's.
+   */
   private void checkPrefix(String first, ConfigValue value, String source) {
     Config section = value.atKey(first);
     List<String> keys = section.isResolved() ? keysOf(section).toList() : List.of(first);
@@ -101,13 +108,16 @@ final class Schema {
               .filter(name -> name.endsWith(suffix) && !name.startsWith(FREE))
               .distinct()
               .toList();
-      String unknown = "unknown key " + key + where(value, source);
-      if (!meant.isEmpty()) {
+      if (meant.contains(ROOT + suffix)) {
         throw new ConfigurationException(
-            unknown + "; did you mean " + String.join(" or ", meant) + "?");
+            "unknown key " + key + where(value, source) + "; did you mean " + ROOT + suffix + "?");
       }
-      if (defaults.getObject(ROOT).containsKey(first)) {
-        throw new ConfigurationException(unknown + suggestion(ROOT + suffix));
+      if (!meant.isEmpty() || defaults.getObject(ROOT).containsKey(first)) {
+        LOG.warn(
+            "key={}{} event=ignored-setting hint=\"give the full name, such as {}\"",
+            key,
+            where(value, source),
+            meant.isEmpty() ? ROOT + "." + first + ".NAME" : String.join(" or ", meant));
       }
     }
   }

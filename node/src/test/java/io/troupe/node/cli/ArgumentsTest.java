@@ -38,13 +38,14 @@ final class ArgumentsTest {
     assertThat(TokenFiles.expand("login", file)).endsWith("troupe1.a-Db");
   }
 
-  @Test
-  void aTokenFileMayHoldFurtherOptions(@TempDir Path dir) throws IOException {
-    String file = "@" + Files.writeString(dir.resolve("token"), "troupe1.a --port 7");
+  @ParameterizedTest
+  @ValueSource(strings = {"--port 7", "-v", "-D troupe.node.port=7", "-Dlsm-journal.a=b"})
+  void aTokenFileMayHoldFurtherOptions(String option, @TempDir Path dir) throws IOException {
+    String file = "@" + Files.writeString(dir.resolve("token"), "troupe1.a " + option);
 
     CommandLine node = parse(TokenFiles.expand("node", "--join", file));
 
-    assertThat(node.getParseResult().hasMatchedOption("--port")).isTrue();
+    assertThat(node.getParseResult().matchedOptions()).hasSize(2);
   }
 
   @Test

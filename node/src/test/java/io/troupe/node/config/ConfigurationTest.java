@@ -147,8 +147,6 @@ final class ConfigurationTest {
   @CsvSource({
     "directory.replicas, 3, did you mean troupe.directory.replicas?",
     "mrc.max-batch, 3, did you mean troupe.mrc.max-batch?",
-    "zone, a, did you mean troupe.node.zone?",
-    "node.zoen, a, troupe.node has:",
     "TROUPE.node.zone, a, did you mean troupe?",
     "troupe.node.zone, “rack1”, use plain double quotes",
   })
@@ -157,6 +155,22 @@ final class ConfigurationTest {
 
     assertThatThrownBy(() -> load(Optional.of(f), Map.of())).hasMessageContaining(why);
     assertThatThrownBy(() -> load(Optional.empty(), Map.of(key, value))).hasMessageContaining(why);
+  }
+
+  @Test
+  void aVariableMayComeFromTheCommandLine() throws IOException {
+    Path f = file("pekko.loglevel = ${node.zone}");
+
+    Config config = load(Optional.of(f), Map.of("node.zone", "DEBUG"));
+
+    assertThat(config.getString("pekko.loglevel")).isEqualTo("DEBUG");
+  }
+
+  @Test
+  void acceptsWhatOnlyResemblesAMistake() throws IOException {
+    Path f = file("port = 80, login.theme = dark, troupe.node.zone = 't-Zand\r # comment");
+
+    assertThat(load(Optional.of(f), Map.of()).getString("troupe.node.zone")).isEqualTo("'t-Zand");
   }
 
   @Test
