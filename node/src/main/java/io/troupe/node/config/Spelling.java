@@ -24,6 +24,9 @@ public final class Spelling {
 
   /** Accepts a unit in any case, and {@code sec}, {@code min} and {@code hr}. Does not validate. */
   static String duration(String typed) {
+    if (typed.strip().endsWith("M")) {
+      return typed; // stays invalid: it can mean months, as in systemd
+    }
     return typed.strip().toLowerCase(Locale.ROOT).replaceFirst("((s)ec|(m)in|(h)r)s?$", "$2$3$4");
   }
 

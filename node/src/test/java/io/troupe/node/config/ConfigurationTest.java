@@ -147,6 +147,7 @@ final class ConfigurationTest {
   @CsvSource({
     "directory.replicas, 3, did you mean troupe.directory.replicas?",
     "mrc.max-batch, 3, did you mean troupe.mrc.max-batch?",
+    "troupe.directory.forget-after, 1M, must be a duration",
     "TROUPE.node.zone, a, did you mean troupe?",
     "troupe.node.zone, “rack1”, use plain double quotes",
   })
