@@ -3,6 +3,7 @@ package io.troupe.osd.names;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.NameText;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.VolumeId;
 import java.util.ArrayDeque;
@@ -104,10 +105,10 @@ public final class DamagedFiles {
       switch (new NameSearch(mrcs, volume.get()).pathOf(file.inode())) {
         case Result.Ok<String>(String path) -> {
           LOG.warn(
-              "event=damaged-file file={} volume={} path=\"{}\"",
+              "event=damaged-file file={} volume={} path={}",
               file,
               volume.get().name(),
-              path.replaceAll("\\p{Cntrl}", "?"));
+              NameText.quote(path));
           return true;
         }
         case Result.Failed<String> f when f.errno() == Errno.ENOENT -> {
