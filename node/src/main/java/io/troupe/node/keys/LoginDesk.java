@@ -171,9 +171,7 @@ public final class LoginDesk {
 
   private List<String> logIn(InetAddress from, Request request) throws Refusal {
     String user = userOf(request);
-    UserIds account =
-        ask(() -> plugins.accounts().of(user))
-            .orElseThrow(() -> new Refusal(user + " has no account in this cluster"));
+    UserIds account = ask(() -> plugins.accounts().of(user)).orElseThrow(() -> noAccount(user));
     List<X509Certificate> chain =
         registrar.certify(
             user, account, request.uid(), request.gid(), request.key(), clock.instant());
@@ -187,6 +185,15 @@ public final class LoginDesk {
         chain.getFirst().getNotAfter().toInstant(),
         leftOut == 0 ? "" : " groups-left-out=" + leftOut);
     return List.of(OfficeWords.YES, Pem.of(chain), Integer.toString(leftOut));
+  }
+
+  private static Refusal noAccount(String user) {
+    String message = user + " has no account in this cluster";
+    return new Refusal(
+        message,
+        message
+            + ", or it has expired; if that is not an account name, set domain, openid.claim or"
+            + " certificate.name in troupe.login");
   }
 
   /** The first plug-in counts that believes the proof; else the first that has looked at it. */

@@ -42,6 +42,9 @@ public record Plugins(List<Authentication.Check> checks, UserMapping.Accounts ac
                     name)
                 .open(config));
       }
+      LoginSettings.text(config, "domain")
+          .map(UserDomain::new)
+          .ifPresent(domain -> checks.replaceAll(domain::appliedTo));
       return new Plugins(
           checks,
           find(

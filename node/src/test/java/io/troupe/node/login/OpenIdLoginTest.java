@@ -170,4 +170,24 @@ final class OpenIdLoginTest {
       assertThatThrownBy(() -> right.byToken(secure.token("alice"))).hasMessageContaining(CANNOT);
     }
   }
+
+  @Test
+  void removesTheDomainAndRefusesAllOthers() throws Exception {
+    try (TestOffice ours = TestOffice.forAnybody(provider.settings() + "domain = uni.example")) {
+      assertThat(TestOffice.name(ours.byToken(provider.token("alice@Uni.Example"))))
+          .isEqualTo("user.alice");
+      for (String name :
+          List.of(
+              "alice",
+              "@uni.example",
+              "alice@uni-example",
+              "alice@sub.uni.example",
+              "alice@uni.example.invalid",
+              "alice@other.example@uni.example",
+              "alice@unı.example")) {
+        assertThatThrownBy(() -> ours.byToken(provider.token(name)))
+            .hasMessage("the user name must have the form NAME@uni.example");
+      }
+    }
+  }
 }

@@ -125,6 +125,7 @@ final class PluginsTest {
     refuses(
         "authentication = certificate, certificate.authorities = \"%s/none\"".formatted(dir),
         "cannot read the CA certificates");
+    refuses("domain = \"@example.org\"", "domain must be one domain");
     for (String wrong : List.of("lowest-uid = 0", "lifetime = 31d", "port = 65536")) {
       assertThatThrownBy(() -> Part.LOGIN.check(TestOffice.config(wrong)))
           .hasMessageStartingWith("troupe.login." + wrong.split(" ", -1)[0] + " must be");
