@@ -46,16 +46,21 @@ public record LoginSettings(
   public static LoginSettings of(Config config) {
     Config c = config.getConfig(SECTION);
     return new LoginSettings(
-        Arrays.stream(c.getString("authentication").split("[,\\s]+", -1))
-            .filter(name -> !name.isEmpty())
-            .distinct()
-            .toList(),
+        names(config, "authentication"),
         c.getString("mapping"),
         c.getInt("port"),
         c.getDuration("lifetime"),
         c.getLong("lowest-uid"),
         text(config, "volume"),
         text(config, "plugins").map(Path::of));
+  }
+
+  /** The values of a key below the section, which are separated by commas or spaces. */
+  public static List<String> names(Config config, String key) {
+    return Arrays.stream(config.getString(SECTION + "." + key).split("[,\\s]+", -1))
+        .filter(name -> !name.isEmpty())
+        .distinct()
+        .toList();
   }
 
   /** Of a key below the section; empty where its value is. */

@@ -190,4 +190,35 @@ final class OpenIdLoginTest {
       }
     }
   }
+
+  @Test
+  void acceptsTheVerifiedAddressesOfGoogleAndEntra() throws Exception {
+    JWTClaimsSet.Builder google = provider.claims("1076915035").claim("email_verified", true);
+    JWTClaimsSet.Builder entra = provider.claims("AAAAAIkzqFVr").claim("xms_edov", true);
+    String settings = provider.settings() + "openid.claim = email, domain = example.org";
+    try (TestOffice byMail = TestOffice.forAnybody(settings)) {
+      for (JWTClaimsSet.Builder claims : List.of(google, entra)) {
+        String verified = sign(claims.claim("email", "alice@example.org"), provider.key);
+        String unverified = sign(claims.claim("email_verified", false), provider.key);
+
+        assertThat(TestOffice.name(byMail.byToken(verified))).isEqualTo("user.alice");
+        assertThatThrownBy(() -> byMail.byToken(unverified)).hasMessageContaining("not verified");
+      }
+    }
+  }
+
+  @Test
+  void refusesATokenOfAnotherApplicationUnlessItIsListed() throws Exception {
+    String own = sign(alice().claim("azp", "troupe"), provider.key);
+    String onlyForTroupe = sign(alice().audience("troupe").claim("azp", "other"), provider.key);
+    String foreign = sign(alice().claim("azp", "other"), provider.key);
+
+    assertThat(TestOffice.name(office.byToken(own))).isEqualTo("user.alice");
+    assertThat(TestOffice.name(office.byToken(onlyForTroupe))).isEqualTo("user.alice");
+    refuses(foreign, "was issued to the application other");
+    refuses(sign(alice().claim("client_id", "other"), provider.key), "the application other");
+    try (TestOffice lists = TestOffice.forAnybody(provider.settings() + "openid.clients = other")) {
+      assertThat(TestOffice.name(lists.byToken(foreign))).isEqualTo("user.alice");
+    }
+  }
 }

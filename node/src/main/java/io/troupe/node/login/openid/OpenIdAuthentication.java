@@ -24,6 +24,7 @@ public final class OpenIdAuthentication implements Authentication {
     return new TokenCheck(
         issuer.toString(),
         LoginSettings.required(config, "openid.audience"),
+        LoginSettings.names(config, "openid.clients"),
         LoginSettings.required(config, "openid.claim"),
         new ProviderKeys(issuer, Servers.tls(config)));
   }

@@ -10,6 +10,7 @@ import com.nimbusds.jose.jwk.JWK;
 import com.nimbusds.jose.jwk.RSAKey;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
+import io.troupe.actors.security.Causes;
 import io.troupe.node.login.Authentication;
 import io.troupe.node.login.Proof;
 import io.troupe.node.login.Verdict;
@@ -18,15 +19,18 @@ import java.text.ParseException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Date;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
  * Whether a token counts: RFC 8725, and OpenID Connect Core 1.0, 3.1.3.7.
  *
+ * @param clients other applications whose tokens are accepted
  * @param claim that has the user's name
  */
-record TokenCheck(String issuer, String audience, String claim, ProviderKeys keys)
+record TokenCheck(
+    String issuer, String audience, List<String> clients, String claim, ProviderKeys keys)
     implements Authentication.Check {
   /** Between the provider's clock and this one. */
   private static final Duration SKEW = Duration.ofMinutes(1);
@@ -88,6 +92,14 @@ record TokenCheck(String issuer, String audience, String claim, ProviderKeys key
     if (claims.getAudience().stream().noneMatch(audience::equals)) {
       return refused("is not for the audience " + audience);
     }
+    Optional<String> otherClient =
+        firstClaim(claims, "azp", "client_id")
+            .filter(client -> !client.equals(audience) && !clients.contains(client));
+    if (claims.getAudience().size() > 1 && otherClient.isPresent()) {
+      return refused(
+          "was issued to the application %s, which is not in troupe.login.openid.clients"
+              .formatted(Causes.printable(otherClient.get())));
+    }
     Optional<Instant> until = Optional.ofNullable(claims.getExpirationTime()).map(Date::toInstant);
     if (until.isEmpty() || now.minus(SKEW).isAfter(until.get())) {
       return refused(until.map(end -> "expired at " + end).orElse("has no expiration time"));
@@ -96,13 +108,25 @@ record TokenCheck(String issuer, String audience, String claim, ProviderKeys key
     if (from.filter(now.plus(SKEW)::isBefore).isPresent()) {
       return refused("is not valid before " + from.get());
     }
-    if (claim.equals("email")
-        && !String.valueOf(claims.getClaim("email_verified")).equals("true")) {
-      return refused("has an email address that the provider has not verified");
+    if (claim.equals("email") && !isEmailVerified(claims)) {
+      return refused(
+          "has an email address that the provider has not verified: the claim email_verified or"
+              + " xms_edov must be true");
     }
     return claims.getClaim(claim) instanceof String user
         ? new Verdict.Proven(user)
         : refused("has no claim " + claim);
+  }
+
+  /** Microsoft Entra sends the optional claim xms_edov instead of the standard one. */
+  private static boolean isEmailVerified(JWTClaimsSet claims) {
+    return firstClaim(claims, "email_verified", "xms_edov").orElse("").matches("true|1");
+  }
+
+  private static Optional<String> firstClaim(JWTClaimsSet claims, String name, String fallback) {
+    return Optional.ofNullable(claims.getClaim(name))
+        .or(() -> Optional.ofNullable(claims.getClaim(fallback)))
+        .map(Object::toString);
   }
 
   private static Verdict refused(String why) {
