@@ -142,4 +142,58 @@ final class LdapLoginTest {
           .hasMessageContaining(CANNOT);
     }
   }
+
+  private Plugins plugins(String more) throws IOException {
+    return Plugins.open(TestOffice.config(settings + more));
+  }
+
+  private static Verdict authenticate(Plugins plugins, String user, Instant now)
+      throws IOException {
+    return plugins.checks().getFirst().of(new Proof.Password(user, "secret of " + user), now);
+  }
+
+  @Test
+  void findsAFreeIpaUserOnceAndItsGroupsByDn() throws IOException {
+    Plugins ipa = plugins("");
+
+    assertThat(authenticate(ipa, "ipa", Instant.now())).isEqualTo(new Verdict.Proven("ipa"));
+    assertThat(ipa.accounts().of("ipa")).contains(new UserIds(2006, 3000, List.of(70)));
+  }
+
+  @Test
+  void findsAnActiveDirectoryUser() throws IOException {
+    Plugins ad = plugins("ldap { user-attribute = sAMAccountName, user-filter = \"(sn=*)\" }");
+
+    assertThat(authenticate(ad, "dana", Instant.now())).isEqualTo(new Verdict.Proven("dana"));
+    assertThat(ad.accounts().of("dana")).contains(new UserIds(2007, 3000, List.of(80)));
+    assertThat(ad.accounts().of("Dana")).isEmpty();
+  }
+
+  @Test
+  void filtersExcludeUsersWithTheirCopiesAndGroups() throws IOException {
+    Plugins users = plugins("ldap.user-filter = \"(!(cn=ipa))\"");
+    Plugins groups = plugins("ldap.group-filter = \"(&(cn=staff)(memberUid={0}))\"");
+
+    assertThat(authenticate(users, "ipa", Instant.now())).isInstanceOf(Verdict.Refused.class);
+    assertThat(users.accounts().of("ipa")).isEmpty();
+    assertThat(groups.accounts().of("bob")).contains(new UserIds(2002, 3000, List.of(50)));
+  }
+
+  @Test
+  void refusesAnAccountFromTheDayItExpires() throws IOException {
+    Plugins ldap = plugins("");
+    Instant end = Instant.parse("1970-01-11T00:00:00Z");
+
+    assertThat(authenticate(ldap, "former", end.minusSeconds(1)))
+        .isInstanceOf(Verdict.Proven.class);
+    assertThat(authenticate(ldap, "former", end)).isInstanceOf(Verdict.Refused.class);
+    assertThat(authenticate(ldap, "permanent", end)).isInstanceOf(Verdict.Proven.class);
+    assertThat(ldap.accounts().of("former")).isEmpty();
+  }
+
+  @Test
+  void aPasswordLoginNeedsNoDomain() throws IOException {
+    assertThat(authenticate(plugins("domain = example.org"), "bob", Instant.now()))
+        .isEqualTo(new Verdict.Proven("bob"));
+  }
 }

@@ -126,6 +126,12 @@ final class PluginsTest {
         "authentication = certificate, certificate.authorities = \"%s/none\"".formatted(dir),
         "cannot read the CA certificates");
     refuses("domain = \"@example.org\"", "domain must be one domain");
+    String local = ldap + "\"ldap://localhost\", ldap.";
+    refuses(local + "user-attribute = \"uid=\"", "user-attribute must be an attribute name");
+    for (String filter : List.of("a=b", "(a=b", "(a=b)(c=d)", "(a={2})")) {
+      refuses(local + "user-filter = \"" + filter + "\"", "user-filter must be one filter");
+    }
+    refuses(local + "group-filter = \"(cn=staff)\"", "group-filter must be one filter with {0}");
     for (String wrong : List.of("lowest-uid = 0", "lifetime = 31d", "port = 65536")) {
       assertThatThrownBy(() -> Part.LOGIN.check(TestOffice.config(wrong)))
           .hasMessageStartingWith("troupe.login." + wrong.split(" ", -1)[0] + " must be");

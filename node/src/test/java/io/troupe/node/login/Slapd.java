@@ -22,6 +22,8 @@ final class Slapd implements AutoCloseable {
       include /etc/ldap/schema/core.schema
       include /etc/ldap/schema/cosine.schema
       include /etc/ldap/schema/nis.schema
+      attributetype ( 1.2.840.113556.1.4.221 NAME 'sAMAccountName' SUP name )
+      objectclass ( 1.2.840.113556.1.5.8 NAME 'group' SUP top STRUCTURAL MAY ( cn $ member ) )
       modulepath /usr/lib/ldap
       moduleload back_mdb
       allow bind_anon_dn
@@ -70,12 +72,44 @@ final class Slapd implements AutoCloseable {
       gidNumber: 60
       memberUid: bob
 
+      dn: cn=compat,dc=example,dc=org
+      objectClass: organizationalRole
+
+      dn: cn=rfc2307bis,dc=example,dc=org
+      objectClass: posixGroup
+      objectClass: extensibleObject
+      gidNumber: 70
+      member: cn=ipa,dc=example,dc=org
+
+      dn: cn=Dana Doe (IT),dc=example,dc=org
+      objectClass: person
+      objectClass: extensibleObject
+      sn: Doe
+      sAMAccountName: dana
+      uidNumber: 2007
+      gidNumber: 3000
+      userPassword: secret of dana
+
+      dn: cn=Engineers,dc=example,dc=org
+      objectClass: group
+      objectClass: extensibleObject
+      gidNumber: 80
+      member: cn=Dana Doe (IT),dc=example,dc=org
+
+      dn: cn=Newsletter,dc=example,dc=org
+      objectClass: group
+      member: cn=Dana Doe (IT),dc=example,dc=org
+
       """
           + user("alice", "cn=alice", 2001)
           + user("bob", "cn=bob,ou=open", 2002)
           + user("a*(b)\\", "cn=odd/one", 2003)
           + user("twin", "cn=twin1", 2004)
           + user("twin", "cn=twin2", 2005)
+          + user("ipa", "cn=ipa", 2006)
+          + user("ipa", "cn=copy,cn=compat", 2006)
+          + expiring("former", 2008, 10)
+          + expiring("permanent", 2009, -1)
           + user("admin", "cn=admin", 0);
 
   final int plainPort;
@@ -95,6 +129,11 @@ final class Slapd implements AutoCloseable {
 
         """
         .formatted(name, place, uid);
+  }
+
+  private static String expiring(String name, int uid, int day) {
+    return user(name, "cn=" + name, uid)
+        .replace("uid: ", "objectClass: shadowAccount\nshadowExpire: " + day + "\nuid: ");
   }
 
   Slapd(Path dir, OtherAuthority authority) throws Exception {

@@ -5,6 +5,7 @@ import io.troupe.node.login.Authentication;
 import io.troupe.node.login.Proof;
 import io.troupe.node.login.Verdict;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.Optional;
 
 /** {@code ldap}: finds the user's entry, and binds as that with the password. */
@@ -18,13 +19,17 @@ public final class LdapAuthentication implements Authentication {
   public Check open(Config config) throws IOException {
     LdapServer server = new LdapServer(config);
     return (proof, now) ->
-        proof instanceof Proof.Password said ? check(server, said) : new Verdict.OtherKind();
+        proof instanceof Proof.Password said ? check(server, said, now) : new Verdict.OtherKind();
   }
 
-  private static Verdict check(LdapServer server, Proof.Password said) throws IOException {
-    Optional<LdapEntry> entry = server.user(said.user(), "*");
+  private static Verdict check(LdapServer server, Proof.Password said, Instant now)
+      throws IOException {
+    Optional<LdapEntry> entry = server.user(said.user());
     if (entry.isEmpty()) {
       return new Verdict.Refused("no such user in LDAP");
+    }
+    if (entry.get().isExpired(now)) {
+      return new Verdict.Refused("the account " + entry.get().dn() + " has expired (shadowExpire)");
     }
     return server.binds(entry.get(), said.password())
         ? new Verdict.Proven(said.user())

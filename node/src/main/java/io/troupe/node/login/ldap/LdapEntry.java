@@ -1,6 +1,8 @@
 package io.troupe.node.login.ldap;
 
 import java.io.IOException;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +32,17 @@ record LdapEntry(String dn, Map<String, List<String>> attributes) {
       return Integer.parseUnsignedInt(String.join(" ", values(attribute)));
     } catch (NumberFormatException e) {
       throw new IOException(dn + " has no valid 32-bit " + attribute, e);
+    }
+  }
+
+  /** Servers leave shadowExpire to clients. It counts days since 1970; 0 and -1 are never. */
+  boolean isExpired(Instant now) throws IOException {
+    List<String> expiry = values("shadowExpire");
+    try {
+      long day = expiry.isEmpty() ? 0 : Long.parseLong(expiry.getFirst());
+      return day > 0 && ChronoUnit.DAYS.between(Instant.EPOCH, now) >= day;
+    } catch (NumberFormatException e) {
+      throw new IOException(dn + " has a shadowExpire that is not a number of days", e);
     }
   }
 }

@@ -1,15 +1,15 @@
 package io.troupe.node.login.ldap;
 
 import com.typesafe.config.Config;
-import io.troupe.mrc.namespace.Accounts;
 import io.troupe.node.login.UserIds;
 import io.troupe.node.login.UserMapping;
 import java.io.IOException;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** {@code ldap}: the user's posixAccount, and each posixGroup that has the user as a memberUid. */
+/** {@code ldap}: the ids in the user's entry, and each group that has the user as a member. */
 public final class LdapMapping implements UserMapping {
   @Override
   public String name() {
@@ -23,12 +23,12 @@ public final class LdapMapping implements UserMapping {
   }
 
   private static Optional<UserIds> account(LdapServer server, String user) throws IOException {
-    Optional<LdapEntry> entry = server.user(user, "posixAccount");
-    if (entry.isEmpty()) {
+    Optional<LdapEntry> entry = server.account(user);
+    if (entry.isEmpty() || entry.get().isExpired(Instant.now())) {
       return Optional.empty();
     }
     List<Integer> groups = new ArrayList<>();
-    for (LdapEntry group : server.groupsOf(user)) {
+    for (LdapEntry group : server.groupsOf(user, entry.get())) {
       groups.add(group.number("gidNumber"));
     }
     return Optional.of(

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Properties;
+import java.util.regex.Pattern;
 import javax.naming.Context;
 import javax.naming.InvalidNameException;
 import javax.naming.NamingEnumeration;
@@ -32,6 +33,7 @@ final class LdapServer {
   private static final int LIMIT_MILLIS = 3_000;
 
   private static final int MOST_ENTRIES = 10_000;
+  private static final Pattern COMPAT = Pattern.compile("(?i)(^|,) *cn=compat, *dc=");
 
   /** As whom a connection is bound. */
   private record Credentials(String dn, String password) {
@@ -43,6 +45,7 @@ final class LdapServer {
 
   private final URI url;
   private final LdapName base;
+  private final LdapFilters filters;
   private final Optional<Credentials> searcher;
   private final SocketFactory tls;
 
@@ -58,6 +61,7 @@ final class LdapServer {
     } catch (InvalidNameException e) {
       throw new IllegalArgumentException(key + "base must be a name such as dc=example,dc=org");
     }
+    filters = LdapFilters.of(config);
     searcher = searcher(config);
     tls = Servers.tls(config).getSocketFactory();
   }
@@ -75,39 +79,56 @@ final class LdapServer {
     return Optional.of(new Credentials(dn.get(), password));
   }
 
-  /**
-   * The entry whose uid is just that. The server also finds it by other case, and with blanks.
-   *
-   * @param kind its object class, or *
-   */
-  Optional<LdapEntry> user(String name, String kind) throws IOException {
+  /** The entry to bind as. */
+  Optional<LdapEntry> user(String name) throws IOException {
+    return find(filters.user(), name);
+  }
+
+  /** The entry with the user's numeric ids. */
+  Optional<LdapEntry> account(String name) throws IOException {
+    return find(filters.account(), name);
+  }
+
+  /** Requires exactly that name, although the server ignores case and spaces. */
+  private Optional<LdapEntry> find(String filter, String name) throws IOException {
+    String attribute = filters.userAttribute();
     List<LdapEntry> found =
-        search("(&(objectClass=" + kind + ")(uid={0}))", name, "uid", "uidNumber", "gidNumber")
-            .stream()
+        search(filter, List.of(name), attribute, "uidNumber", "gidNumber", "shadowExpire").stream()
             .filter(entry -> nameOf(entry).equals(Optional.of(name)))
             .toList();
+    // A copy has fewer attributes, so it may pass a filter that excludes the original.
+    if (found.size() > 1 || filters.userFilter().isPresent()) {
+      found = found.stream().filter(entry -> !isCompatCopy(entry)).toList();
+    }
     if (found.size() > 1) {
-      throw new IOException("%s has %d entries with the uid %s".formatted(url, found.size(), name));
+      throw new IOException(
+          "%s has %d entries with the %s %s: narrow troupe.login.ldap.base or user-filter"
+              .formatted(url, found.size(), attribute, name));
     }
     return found.stream().findFirst();
   }
 
-  /** Of several one counts, so that a withdrawal meets all keys of a person. */
-  private static Optional<String> nameOf(LdapEntry entry) {
-    List<String> all = entry.values("uid").stream().sorted().toList();
+  /** FreeIPA repeats each user below cn=compat. A base in that subtree selects the copies. */
+  private boolean isCompatCopy(LdapEntry entry) {
+    return COMPAT.matcher(entry.dn()).find() && !COMPAT.matcher(base.toString()).find();
+  }
+
+  /** Only one of an entry's names counts, so that a revocation covers all keys of a person. */
+  private Optional<String> nameOf(LdapEntry entry) {
+    List<String> all = entry.values(filters.userAttribute()).stream().sorted().toList();
     return all.stream()
-        .filter(uid -> entry.dn().startsWith("uid=" + uid + ","))
+        .filter(name -> entry.dn().startsWith(filters.userAttribute() + "=" + name + ","))
         .findFirst()
         .or(() -> all.stream().findFirst());
   }
 
-  List<LdapEntry> groupsOf(String name) throws IOException {
-    return search("(&(objectClass=posixGroup)(memberUid={0}))", name, "gidNumber");
+  List<LdapEntry> groupsOf(String name, LdapEntry account) throws IOException {
+    return search(filters.groupFilter(), List.of(name, account.dn()), "gidNumber");
   }
 
-  /** JNDI escapes the value as it puts it into the filter. */
+  /** JNDI escapes the values as it puts them into the filter. */
   @SuppressWarnings("BanJNDI") // asks for attributes and no objects, so nothing is deserialized
-  private List<LdapEntry> search(String filter, String value, String... attributes)
+  private List<LdapEntry> search(String filter, List<String> values, String... attributes)
       throws IOException {
     SearchControls controls =
         new SearchControls(
@@ -117,7 +138,7 @@ final class LdapServer {
       DirContext context = connect(searcher);
       try {
         NamingEnumeration<SearchResult> results =
-            context.search(base, filter, new Object[] {value}, controls);
+            context.search(base, filter, values.toArray(), controls);
         try {
           while (results.hasMore()) {
             found.add(LdapEntry.of(results.next()));
