@@ -18,7 +18,11 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import org.bouncycastle.asn1.ASN1ObjectIdentifier;
+import org.bouncycastle.asn1.DERUTF8String;
+import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
+import org.bouncycastle.asn1.x509.OtherName;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -31,9 +35,13 @@ final class CertificateLoginTest {
   @TempDir Path dir;
 
   private TestOffice open() throws IOException {
+    return open("");
+  }
+
+  private TestOffice open(String more) throws IOException {
     return TestOffice.forAnybody(
-        "authentication = certificate, certificate.authorities = \"%s\""
-            .formatted(authority.writeTo(dir.resolve("ca.pem"))));
+        "authentication = certificate, certificate.authorities = \"%s\"\n%s"
+            .formatted(authority.writeTo(dir.resolve("ca.pem")), more));
   }
 
   @Test
@@ -122,6 +130,36 @@ final class CertificateLoginTest {
       }
       assertThat(office.byCertificate(posing).toString())
           .startsWith("CN=user.head,OU=client,OU=rw users:");
+    }
+  }
+
+  @Test
+  void skipsOnlyTheUsersContainerOfActiveDirectory() throws Exception {
+    Key alice = authority.person("CN=alice,CN=Users,DC=example,DC=org");
+    Key ambiguous = authority.person("CN=alice,CN=bob,DC=example,DC=org");
+    try (TestOffice office = open()) {
+      assertThat(TestOffice.name(office.byCertificate(alice))).isEqualTo("user.alice");
+      assertThatThrownBy(() -> office.byCertificate(ambiguous)).hasMessageContaining("but has 2");
+    }
+  }
+
+  private Key withAlternativeName(GeneralName name) throws Exception {
+    return authority.issue(
+        "CN=Full Name", Key.pair(), KeyPurposeId.id_kp_clientAuth, Duration.ofDays(1), name);
+  }
+
+  @Test
+  void anAlternativeNameCanBeTheUser() throws Exception {
+    ASN1ObjectIdentifier type = new ASN1ObjectIdentifier("1.3.6.1.4.1.311.20.2.3");
+    OtherName principal = new OtherName(type, new DERUTF8String("alice@EXAMPLE.ORG"));
+    Key alice = withAlternativeName(new GeneralName(GeneralName.otherName, principal));
+    Key bob = withAlternativeName(new GeneralName(GeneralName.rfc822Name, "bob@example.org"));
+    try (TestOffice upn = open("certificate.name = upn, domain = example.org");
+        TestOffice email = open("certificate.name = email, domain = example.org")) {
+      assertThat(TestOffice.name(upn.byCertificate(alice))).isEqualTo("user.alice");
+      assertThat(TestOffice.name(email.byCertificate(bob))).isEqualTo("user.bob");
+      assertThatThrownBy(() -> upn.byCertificate(bob))
+          .hasMessageContaining("one user principal name, but has 0");
     }
   }
 }

@@ -56,6 +56,11 @@ final class OtherAuthority {
 
   Key issue(String subject, KeyPair pair, KeyPurposeId use, Duration left)
       throws IOException, GeneralSecurityException, OperatorCreationException {
+    return issue(subject, pair, use, left, new GeneralName(GeneralName.iPAddress, "127.0.0.1"));
+  }
+
+  Key issue(String subject, KeyPair pair, KeyPurposeId use, Duration left, GeneralName alternative)
+      throws IOException, GeneralSecurityException, OperatorCreationException {
     X509v3CertificateBuilder draft =
         new JcaX509v3CertificateBuilder(
                 key.certificate(),
@@ -65,10 +70,7 @@ final class OtherAuthority {
                 new X500Principal(subject),
                 pair.getPublic())
             .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(use))
-            .addExtension(
-                Extension.subjectAlternativeName,
-                false,
-                new GeneralNames(new GeneralName(GeneralName.iPAddress, "127.0.0.1")));
+            .addExtension(Extension.subjectAlternativeName, false, new GeneralNames(alternative));
     return new Key(
         pair.getPrivate(),
         List.of(new JcaX509CertificateConverter().getCertificate(draft.build(signer()))));

@@ -132,6 +132,7 @@ final class PluginsTest {
       refuses(local + "user-filter = \"" + filter + "\"", "user-filter must be one filter");
     }
     refuses(local + "group-filter = \"(cn=staff)\"", "group-filter must be one filter with {0}");
+    refuses("authentication = certificate, certificate.name = dn", "must be cn, upn or email");
     for (String wrong : List.of("lowest-uid = 0", "lifetime = 31d", "port = 65536")) {
       assertThatThrownBy(() -> Part.LOGIN.check(TestOffice.config(wrong)))
           .hasMessageStartingWith("troupe.login." + wrong.split(" ", -1)[0] + " must be");

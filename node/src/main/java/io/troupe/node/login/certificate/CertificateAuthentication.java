@@ -12,16 +12,10 @@ import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
-import org.bouncycastle.asn1.ASN1String;
-import org.bouncycastle.asn1.x500.X500Name;
-import org.bouncycastle.asn1.x500.style.BCStyle;
 
-/**
- * {@code certificate}: the user is the common name of one that a configured authority has issued.
- */
+/** {@code certificate}: a client certificate from a configured CA names the user. */
 public final class CertificateAuthentication implements Authentication {
   @Override
   public String name() {
@@ -30,16 +24,18 @@ public final class CertificateAuthentication implements Authentication {
 
   @Override
   public Check open(Config config) throws IOException {
+    NameField field = NameField.parse(LoginSettings.required(config, "certificate.name"));
     Path file = Path.of(LoginSettings.required(config, "certificate.authorities"));
     var unused = Issuers.read(file);
     // Read each time, so that a new list of revoked ones counts at once.
     return (proof, now) ->
         proof instanceof Proof.Certificate shown
-            ? check(shown.chain(), Issuers.read(file), now)
+            ? check(shown.chain(), Issuers.read(file), field, now)
             : new Verdict.OtherKind();
   }
 
-  private static Verdict check(List<X509Certificate> chain, Issuers issuers, Instant now) {
+  private static Verdict check(
+      List<X509Certificate> chain, Issuers issuers, NameField field, Instant now) {
     X509Certificate own = chain.getFirst();
     Optional<String> invalid = Key.whyInvalid(own, now);
     if (invalid.isPresent()) {
@@ -56,19 +52,10 @@ public final class CertificateAuthentication implements Authentication {
     if (issuers.revoked().stream().anyMatch(list -> chain.stream().anyMatch(list::isRevoked))) {
       return new Verdict.Refused("the certificate was revoked");
     }
-    List<String> names = commonNames(own);
+    List<String> names = field.namesIn(own);
     return names.size() == 1
         ? new Verdict.Proven(names.getFirst())
         : new Verdict.Refused(
-            "the certificate must have exactly one common name, but has " + names.size());
-  }
-
-  private static List<String> commonNames(X509Certificate certificate) {
-    return Arrays.stream(
-            X500Name.getInstance(certificate.getSubjectX500Principal().getEncoded()).getRDNs())
-        .flatMap(part -> Arrays.stream(part.getTypesAndValues()))
-        .filter(part -> part.getType().equals(BCStyle.CN))
-        .map(part -> part.getValue() instanceof ASN1String text ? text.getString() : "")
-        .toList();
+            "the certificate must have exactly one " + field.label() + ", but has " + names.size());
   }
 }
