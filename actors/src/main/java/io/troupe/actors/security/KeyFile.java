@@ -21,6 +21,7 @@ import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.PrivateKey;
 import java.security.Signature;
+import java.security.UnrecoverableKeyException;
 import java.security.cert.Certificate;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
@@ -67,8 +68,7 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
     String text = new String(bytes, StandardCharsets.ISO_8859_1);
     Key key;
     try {
-      key = text.contains("-----BEGIN ") ? Pem.key(text) : ofStore(bytes);
-      requirePair(key);
+      key = text.contains("-----BEGIN ") ? parsePem(text) : parsePkcs12(bytes, readPassword());
     } catch (GeneralSecurityException e) {
       throw new IOException("cannot use the key " + path + ": " + e.getMessage(), e);
     }
@@ -105,24 +105,42 @@ public record KeyFile(Path path, Optional<Path> authorities, Optional<Path> pass
     }
   }
 
-  private Key ofStore(byte[] bytes) throws IOException, GeneralSecurityException {
-    String said =
+  /** The first line of the password file, or an empty string if none is configured. */
+  public String readPassword() throws IOException {
+    String text =
         password.isEmpty() ? "" : new String(bytes(password.get()), StandardCharsets.UTF_8);
-    char[] word = said.replaceFirst("^\uFEFF", "").lines().findFirst().orElse("").toCharArray();
+    return text.replaceFirst("^\uFEFF", "").lines().findFirst().orElse("");
+  }
+
+  /** Parses an unencrypted private key and its certificates, which need not include the CA. */
+  public static Key parsePem(String text) throws GeneralSecurityException {
+    Key key = Pem.key(text);
+    requirePair(key);
+    return key;
+  }
+
+  /**
+   * Parses a private key and its certificates, which need not include the CA.
+   *
+   * @throws UnrecoverableKeyException if the password is wrong
+   */
+  public static Key parsePkcs12(byte[] bytes, String passphrase) throws GeneralSecurityException {
+    char[] word = passphrase.toCharArray();
     KeyStore store = KeyStore.getInstance("PKCS12");
     try {
       store.load(new ByteArrayInputStream(bytes), word);
     } catch (IOException e) {
-      throw new GeneralSecurityException(
-          e.getCause() instanceof GeneralSecurityException
-              ? "it has another password than " + PASSWORD + " names"
-              : "it is neither PEM nor PKCS#12",
-          e);
+      if (e.getCause() instanceof GeneralSecurityException) {
+        throw new UnrecoverableKeyException("it has another password than " + PASSWORD + " names");
+      }
+      throw new GeneralSecurityException("it is neither PEM nor PKCS#12", e);
     }
     for (String alias : Collections.list(store.aliases())) {
       Certificate[] chain = store.getCertificateChain(alias);
       if (chain != null && store.getKey(alias, word) instanceof PrivateKey secret) {
-        return new Key(secret, Arrays.stream(chain).map(X509Certificate.class::cast).toList());
+        Key key = new Key(secret, Arrays.stream(chain).map(X509Certificate.class::cast).toList());
+        requirePair(key);
+        return key;
       }
     }
     throw new GeneralSecurityException("there is no private key with a certificate in it");

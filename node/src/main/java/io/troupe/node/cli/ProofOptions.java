@@ -51,16 +51,16 @@ final class ProofOptions {
       return List.of(LoginDesk.CERTIFICATE);
     }
     return token == null
-        ? List.of(LoginDesk.PASSWORD, user, password(node))
+        ? List.of(LoginDesk.PASSWORD, user, password(user + " at " + node, "the password is empty"))
         : List.of(LoginDesk.TOKEN, token(token));
   }
 
   @SuppressWarnings("SystemConsoleNull") // JDK 25 has none without a terminal, as before 22
-  private String password(String node) throws IOException {
+  private static String password(String subject, String ifEmpty) throws IOException {
     Console console = System.console();
     String password;
     if (console != null && console.isTerminal()) {
-      char[] typed = console.readPassword("Password of %s at %s: ", user, node);
+      char[] typed = console.readPassword("Password of %s: ", subject);
       password = typed == null ? "" : new String(typed);
     } else if (isTyped()) {
       throw new CommandFailure(
@@ -70,7 +70,7 @@ final class ProofOptions {
       password = firstLine(System.in);
     }
     if (password.isEmpty()) {
-      throw new CommandFailure("the password is empty");
+      throw new CommandFailure(ifEmpty);
     }
     return password;
   }
@@ -124,13 +124,7 @@ final class ProofOptions {
                     KeyFile.KEY,
                     ConfigValueFactory.fromAnyRef(certificate.toAbsolutePath().toString())))
             .orElseThrow();
-    // The word says whom to believe, so the file need not have an authority: any certificate does
-    // for one.
-    Key key =
-        (isPem(file.path())
-                ? new KeyFile(file.path(), Optional.of(file.path()), Optional.empty())
-                : file)
-            .read();
+    Key key = UserCertificate.read(file.path(), () -> passwordOf(file));
     Optional<String> invalid = Key.whyInvalid(key.certificate(), Instant.now());
     if (invalid.isPresent()) {
       throw new CommandFailure("the certificate " + file.path() + " " + invalid.get());
@@ -138,10 +132,11 @@ final class ProofOptions {
     return Optional.of(key);
   }
 
-  private static boolean isPem(Path file) throws IOException {
-    try (InputStream in = Files.newInputStream(file)) {
-      return new String(in.readNBytes(MOST_BYTES), StandardCharsets.ISO_8859_1)
-          .contains("-----BEGIN ");
+  private static String passwordOf(KeyFile file) throws IOException {
+    if (file.password().isPresent()) {
+      return file.readPassword();
     }
+    String name = file.path().toString();
+    return password(name, name + " is encrypted: enter its password, or set " + KeyFile.PASSWORD);
   }
 }

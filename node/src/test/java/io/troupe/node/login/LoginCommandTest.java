@@ -22,15 +22,26 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
+import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.bouncycastle.jce.provider.BouncyCastleProvider;
+import org.bouncycastle.openssl.PKCS8Generator;
+import org.bouncycastle.openssl.jcajce.JcaMiscPEMGenerator;
+import org.bouncycastle.openssl.jcajce.JcaPKCS8Generator;
+import org.bouncycastle.openssl.jcajce.JceOpenSSLPKCS8EncryptorBuilder;
+import org.bouncycastle.openssl.jcajce.JcePEMEncryptorBuilder;
+import org.bouncycastle.util.io.pem.PemObjectGenerator;
+import org.bouncycastle.util.io.pem.PemWriter;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -205,5 +216,53 @@ final class LoginCommandTest {
     assertThat(run("", "invite")).startsWith("2 troupe: specify either --roles or --users");
     assertThat(run("", "invite --users --minutes 5")).startsWith("2 ");
     assertThat(shown).isEmpty();
+  }
+
+  private void logsInOnlyWithThePassword(Path file) throws IOException {
+    String option = "--certificate " + file;
+    Path password = Files.writeString(dir.resolve("password"), "secret\n");
+
+    assertThat(logIn("secret\n", option)).startsWith("0 ");
+    assertThat(logIn("", option + " -Dtroupe.tls.password-file=" + password)).startsWith("0 ");
+    assertThat(logIn("guess\n", option)).contains("the password is wrong").hasLineCount(1);
+    assertThat(logIn("", option)).contains("is encrypted").hasLineCount(1);
+  }
+
+  @Test
+  void takesPkcs12WithoutItsAuthority() throws Exception {
+    Key alice = new OtherAuthority().person("CN=alice");
+    char[] password = "secret".toCharArray();
+    KeyStore store = KeyStore.getInstance("PKCS12");
+    store.load(null, null);
+    store.setKeyEntry("alice", alice.secret(), password, new Certificate[] {alice.certificate()});
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    store.store(bytes, password);
+
+    logsInOnlyWithThePassword(Files.write(dir.resolve("alice.p12"), bytes.toByteArray()));
+  }
+
+  private Path writePem(Key key, PemObjectGenerator privateKey) throws IOException {
+    StringWriter text = new StringWriter();
+    try (PemWriter writer = new PemWriter(text)) {
+      writer.writeObject(privateKey);
+    }
+    return Files.writeString(dir.resolve("alice.pem"), Pem.of(key.chain()) + text);
+  }
+
+  @Test
+  void takesEncryptedAndTraditionalPem() throws Exception {
+    Key rsa = new OtherAuthority().server();
+    char[] password = "secret".toCharArray();
+    BouncyCastleProvider provider = new BouncyCastleProvider();
+
+    for (var cipher : List.of(PKCS8Generator.AES_256_CBC, PKCS8Generator.DES3_CBC)) {
+      var builder = new JceOpenSSLPKCS8EncryptorBuilder(cipher).setProvider(provider);
+      var pkcs8 = new JcaPKCS8Generator(rsa.secret(), builder.setPassword(password).build());
+      logsInOnlyWithThePassword(writePem(rsa, pkcs8));
+    }
+    var encryptor = new JcePEMEncryptorBuilder("AES-256-CBC").setProvider(provider).build(password);
+    logsInOnlyWithThePassword(writePem(rsa, new JcaMiscPEMGenerator(rsa.secret(), encryptor)));
+    Path plain = writePem(rsa, new JcaMiscPEMGenerator(rsa.secret()));
+    assertThat(logIn("", "--certificate " + plain)).startsWith("0 ");
   }
 }
