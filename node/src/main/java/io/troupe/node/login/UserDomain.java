@@ -21,7 +21,10 @@ final class UserDomain {
   Authentication.Check appliedTo(Authentication.Check check) {
     return (proof, now) -> {
       Verdict verdict = check.of(proof, now);
-      return verdict instanceof Verdict.Proven proven ? accountName(proven.user(), proof) : verdict;
+      // In a password directory, bob and bob@example.org can be different people.
+      return verdict instanceof Verdict.Proven proven && !(proof instanceof Proof.Password)
+          ? accountName(proven.user(), proof)
+          : verdict;
     };
   }
 

@@ -154,12 +154,17 @@ final class CertificateLoginTest {
     OtherName principal = new OtherName(type, new DERUTF8String("alice@EXAMPLE.ORG"));
     Key alice = withAlternativeName(new GeneralName(GeneralName.otherName, principal));
     Key bob = withAlternativeName(new GeneralName(GeneralName.rfc822Name, "bob@example.org"));
+    OtherName bare = new OtherName(type, new DERUTF8String("alice"));
+    Key bareUpn = withAlternativeName(new GeneralName(GeneralName.otherName, bare));
+    Key bareEmail = withAlternativeName(new GeneralName(GeneralName.rfc822Name, "bob"));
     try (TestOffice upn = open("certificate.name = upn, domain = example.org");
         TestOffice email = open("certificate.name = email, domain = example.org")) {
       assertThat(TestOffice.name(upn.byCertificate(alice))).isEqualTo("user.alice");
       assertThat(TestOffice.name(email.byCertificate(bob))).isEqualTo("user.bob");
       assertThatThrownBy(() -> upn.byCertificate(bob))
           .hasMessageContaining("one user principal name, but has 0");
+      assertThatThrownBy(() -> upn.byCertificate(bareUpn)).hasMessageContaining("but has 0");
+      assertThatThrownBy(() -> email.byCertificate(bareEmail)).hasMessageContaining("but has 0");
     }
   }
 }

@@ -192,8 +192,11 @@ final class LdapLoginTest {
   }
 
   @Test
-  void aPasswordLoginNeedsNoDomain() throws IOException {
-    assertThat(authenticate(plugins("domain = example.org"), "bob", Instant.now()))
-        .isEqualTo(new Verdict.Proven("bob"));
+  void theDomainDoesNotMergeTwoEntries() throws IOException {
+    Plugins ldap = plugins("domain = example.org");
+
+    for (String user : List.of("bob", "bob@example.org")) {
+      assertThat(authenticate(ldap, user, Instant.now())).isEqualTo(new Verdict.Proven(user));
+    }
   }
 }

@@ -108,6 +108,7 @@ final class Slapd implements AutoCloseable {
           + user("twin", "cn=twin2", 2005)
           + user("ipa", "cn=ipa", 2006)
           + user("ipa", "cn=copy,cn=compat", 2006)
+          + user("bob@example.org", "cn=namesake", 2010)
           + expiring("former", 2008, 10)
           + expiring("permanent", 2009, -1)
           + user("admin", "cn=admin", 0);

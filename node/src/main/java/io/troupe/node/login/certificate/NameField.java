@@ -50,10 +50,12 @@ enum NameField {
               .map(name -> OtherName.getInstance(name))
               .filter(name -> name.getTypeID().getId().equals(UPN_OID))
               .map(name -> text(name.getValue()))
+              .filter(NameField::hasDomain)
               .toList();
       case EMAIL ->
           alternativeNames(certificate, GeneralName.rfc822Name).stream()
               .map(NameField::text)
+              .filter(NameField::hasDomain)
               .toList();
     };
   }
@@ -90,6 +92,11 @@ enum NameField {
         .filter(name -> name.getTagNo() == tag)
         .map(GeneralName::getName)
         .toList();
+  }
+
+  /** A name without a domain would bypass {@code troupe.login.domain}. */
+  private static boolean hasDomain(String name) {
+    return name.contains("@");
   }
 
   private static String text(ASN1Encodable value) {
