@@ -161,6 +161,12 @@ final class LdapLoginTest {
   }
 
   @Test
+  void aCompatEntryWithAnotherUidIsNotACopy() {
+    assertThatThrownBy(() -> authenticate(plugins(""), "clash", Instant.now()))
+        .hasMessageContaining("has 2 entries");
+  }
+
+  @Test
   void findsAnActiveDirectoryUser() throws IOException {
     Plugins ad = plugins("ldap { user-attribute = sAMAccountName, user-filter = \"(sn=*)\" }");
 

@@ -109,6 +109,8 @@ final class Slapd implements AutoCloseable {
           + user("ipa", "cn=ipa", 2006)
           + user("ipa", "cn=copy,cn=compat", 2006)
           + user("bob@example.org", "cn=namesake", 2010)
+          + user("clash", "cn=clash", 2011)
+          + user("clash", "cn=clash,cn=compat", 2012)
           + expiring("former", 2008, 10)
           + expiring("permanent", 2009, -1)
           + user("admin", "cn=admin", 0);

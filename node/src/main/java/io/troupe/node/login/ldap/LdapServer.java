@@ -96,8 +96,10 @@ final class LdapServer {
         search(filter, List.of(name), attribute, "uidNumber", "gidNumber", "shadowExpire").stream()
             .filter(entry -> nameOf(entry).equals(Optional.of(name)))
             .toList();
+    // An entry with another uidNumber is another person, so the name stays ambiguous.
+    boolean sameUid = found.stream().map(e -> e.values("uidNumber")).distinct().count() == 1;
     // A copy has fewer attributes, so it may pass a filter that excludes the original.
-    if (found.size() > 1 || filters.userFilter().isPresent()) {
+    if ((found.size() > 1 && sameUid) || filters.userFilter().isPresent()) {
       found = found.stream().filter(entry -> !isCompatCopy(entry)).toList();
     }
     if (found.size() > 1) {
