@@ -14,11 +14,12 @@ record MountTable(List<Mount> mounts) {
   /**
    * One mounted volume.
    *
-   * @param source {@code troupe:VOLUME}, or {@code HOST:PORT/VOLUME} as mount(8) was told
+   * @param source {@code troupe:VOLUME}, or {@code HOST[:PORT]/VOLUME} as mount(8) was told
    */
   record Mount(String source, Path directory) {
     String volume() {
-      return source.substring(Math.max(source.indexOf(':'), source.lastIndexOf('/')) + 1);
+      String address = source.replaceFirst("/+$", "");
+      return address.substring(Math.max(address.indexOf(':'), address.lastIndexOf('/')) + 1);
     }
   }
 

@@ -32,4 +32,9 @@ final class MountTableTest {
     assertThat(table.holding(Path.of("/mnt/wide")).orElseThrow().volume()).isEqualTo("wide");
     assertThat(table.holding(Path.of("/mnt/other/x"))).isEmpty();
   }
+
+  @Test
+  void ignoresATrailingSlashInTheSource() {
+    assertThat(new MountTable.Mount("a/home/", Path.of("/mnt")).volume()).isEqualTo("home");
+  }
 }

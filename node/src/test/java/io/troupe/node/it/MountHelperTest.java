@@ -124,9 +124,22 @@ final class MountHelperTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"home", "10.0.0.1/home", "10.0.0.1:2551", "10.0.0.1:2551/", "a:1/b/c"})
+  @ValueSource(strings = {"a/home", "a:2551/home/", "a:2600,b/home//", "[::1]/home"})
+  void acceptsAMissingPortAndTrailingSlashes(String source) throws IOException {
+    launcher("exit 0");
+
+    Shell.run(dir, "bin/mount.troupe '" + source + "' /mnt");
+
+    assertThat(arguments())
+        .startsWith("mount\nhome\n/mnt\n--node\n" + source.substring(0, source.indexOf('/')) + "\n")
+        .contains("-Dtroupe.fuse.source=" + source + "\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"home", "/home", "10.0.0.1:2551", "10.0.0.1:2551/", "a:1/b/c"})
   void needsANodeAndAVolume(String source) {
     assertThat(Shell.attempt(dir, "bin/mount.troupe " + source + " /mnt"))
-        .isEqualTo(new Shell.Outcome(1, "mount.troupe: " + source + " is not HOST:PORT/VOLUME\n"));
+        .isEqualTo(
+            new Shell.Outcome(1, "mount.troupe: " + source + " is not HOST[:PORT]/VOLUME\n"));
   }
 }
