@@ -97,14 +97,27 @@ public final class FuseMount implements AutoCloseable {
   }
 
   /**
-   * The same of a mount that outlives this process.
+   * Runs once the mount is visible, and before its supervisor process inherits the session and the
+   * output of this process. If it throws, the volume is unmounted.
+   */
+  public interface OnMounted {
+    void run() throws IOException;
+  }
+
+  /**
+   * Mounts a file system that can outlive this process.
    *
-   * @param successor the command of the next one, which finds an {@link Inheritance}
+   * @param successor the command of the next process, which finds an {@link Inheritance}; if empty,
+   *     the mount ends with this process
    */
   public static FuseMount mount(
-      InodeFileSystem fs, Path directory, FuseSettings settings, List<String> successor)
+      InodeFileSystem fs,
+      Path directory,
+      FuseSettings settings,
+      Optional<List<String>> successor,
+      OnMounted onMounted)
       throws IOException {
-    return mount(fs, directory, settings, Mounter.ofThisUser(), Optional.of(successor));
+    return mount(fs, directory, settings, Mounter.ofThisUser(), successor, onMounted);
   }
 
   /**
@@ -160,7 +173,7 @@ public final class FuseMount implements AutoCloseable {
 
   static FuseMount mount(InodeFileSystem fs, Path directory, FuseSettings settings, Mounter mounter)
       throws IOException {
-    return mount(fs, directory, settings, mounter, Optional.empty());
+    return mount(fs, directory, settings, mounter, Optional.empty(), () -> {});
   }
 
   private static FuseMount mount(
@@ -168,14 +181,15 @@ public final class FuseMount implements AutoCloseable {
       Path directory,
       FuseSettings settings,
       Mounter mounter,
-      Optional<List<String>> successor)
+      Optional<List<String>> successor,
+      OnMounted onMounted)
       throws IOException {
     Path path = MountPoint.prepare(directory, mounter);
     fs.succession().ifPresent(Succession::begin);
     Optional<Backstage> backstage =
         settings.roots() == Roots.TWO ? Backstage.ifPossible(mounter, path) : Optional.empty();
     try {
-      return mount(fs, path, backstage, settings, mounter, successor);
+      return mount(fs, path, backstage, settings, mounter, successor, onMounted);
     } finally {
       if (backstage.isPresent()) {
         backstage.get().close();
@@ -189,7 +203,8 @@ public final class FuseMount implements AutoCloseable {
       Optional<Backstage> backstage,
       FuseSettings settings,
       Mounter mounter,
-      Optional<List<String>> successor)
+      Optional<List<String>> successor,
+      OnMounted onMounted)
       throws IOException {
     Path at = backstage.map(Backstage::path).orElse(path);
     Operations operations =
@@ -221,6 +236,7 @@ public final class FuseMount implements AutoCloseable {
       serving = true;
       mount.show(
           backstage,
+          onMounted,
           () ->
               left.isPresent()
                   ? Keeper.start(left.get(), successor.orElseThrow())
@@ -289,11 +305,13 @@ public final class FuseMount implements AutoCloseable {
   }
 
   /** The keeper comes last: no process is to go on with a mount that nobody sees. */
-  private void show(Optional<Backstage> backstage, KeeperStart start) throws IOException {
+  private void show(Optional<Backstage> backstage, OnMounted onMounted, KeeperStart start)
+      throws IOException {
     try {
       if (backstage.isPresent()) {
         backstage.get().moveTo(directory);
       }
+      onMounted.run();
       keeper.complete(start.start());
     } catch (IOException e) {
       if (connection.isMountedOn(directory)) {

@@ -24,13 +24,12 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParentCommand;
 import picocli.CommandLine.Spec;
 
-/**
- * {@code troupe mount VOLUME DIR}: a mount of its own, outside of the cluster, in the foreground.
- */
+/** {@code troupe mount VOLUME DIR}: a mount in its own process, outside the cluster. */
 @Command(
     name = "mount",
     description =
@@ -52,11 +51,27 @@ final class MountCommand implements Callable<Integer> {
   @Parameters(index = "1", paramLabel = "DIR", description = "mount point")
   private Path directory = Path.of("");
 
+  @Option(
+      names = "--background",
+      description = "return when the mount is usable; a background process serves it")
+  private boolean background;
+
   @Override
   public Integer call() throws IOException, InterruptedException {
+    Optional<Inheritance> left = Inheritance.ofThisProcess();
+    // A process that takes over a background mount is detached already.
+    if (!background || left.isPresent()) {
+      return serve(left, Optional.empty());
+    }
+    return BackgroundMount.isChild()
+        ? serve(left, Optional.of(BackgroundMount.ofChild()))
+        : BackgroundMount.start(successor());
+  }
+
+  private int serve(Optional<Inheritance> left, Optional<BackgroundMount> daemon)
+      throws IOException, InterruptedException {
     Config config = TroupeCommand.of(parent).load(ConfigFactory.empty());
     Part.MOUNT.check(config);
-    Optional<Inheritance> left = Inheritance.ofThisProcess();
     if (left.isPresent() && !left.get().isMounted()) {
       return 0;
     }
@@ -88,16 +103,21 @@ final class MountCommand implements Callable<Integer> {
       try (FuseMount mount =
           kept.isPresent()
               ? FuseMount.takeOver(fs, kept.get(), settings, successor())
-              : mount(fs, settings, config)) {
+              : mount(fs, settings, config, daemon)) {
         var unused = mount.onUnmounted().thenRun(end::countDown);
         Runtime.getRuntime()
             .addShutdownHook(Thread.ofPlatform().unstarted(() -> stop(end, closed)));
-        System.out.printf(
-            "Volume %s is mounted on %s%nStop with%s: kill %d%n",
-            volume,
-            mount.directory(),
-            left.isPresent() ? "" : " Ctrl-C, or",
-            ProcessHandle.current().pid());
+        String mounted =
+            String.format(
+                "Volume %s is mounted on %s%nStop with%s: kill %d%n",
+                volume,
+                mount.directory(),
+                left.isPresent() || background ? "" : " Ctrl-C, or",
+                ProcessHandle.current().pid());
+        System.out.print(mounted);
+        if (daemon.isPresent()) {
+          daemon.get().reportReady(mounted);
+        }
         end.await();
       }
     } finally {
@@ -106,12 +126,21 @@ final class MountCommand implements Callable<Integer> {
     return 0;
   }
 
-  private FuseMount mount(VolumeFileSystem fs, FuseSettings settings, Config config)
+  private FuseMount mount(
+      VolumeFileSystem fs, FuseSettings settings, Config config, Optional<BackgroundMount> daemon)
       throws IOException {
     MountOption.tellWhatIsHidden(directory);
-    return config.getBoolean("troupe.fuse.take-over")
-        ? FuseMount.mount(fs, directory, settings, successor())
-        : FuseMount.mount(fs, directory, settings);
+    boolean takeOver = config.getBoolean("troupe.fuse.take-over");
+    return FuseMount.mount(
+        fs,
+        directory,
+        settings,
+        takeOver ? Optional.of(successor()) : Optional.empty(),
+        () -> {
+          if (daemon.isPresent()) {
+            daemon.get().detach();
+          }
+        });
   }
 
   /**

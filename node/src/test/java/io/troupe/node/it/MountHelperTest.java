@@ -25,7 +25,6 @@ final class MountHelperTest {
     Shell.run(dir, "chmod +x bin/mount.troupe && : >conf");
   }
 
-  /** Serves until its log is of no use to anybody, as a mount that goes on does. */
   private void launcher(String prints) throws IOException {
     Files.writeString(
         dir.resolve("bin/troupe"),
@@ -48,22 +47,23 @@ final class MountHelperTest {
   }
 
   @Test
-  void returnsWhenItIsMountedAndLeavesTheProcessBehind() throws IOException {
-    launcher(
-        """
-        echo 'troupe: /mnt/a b is not empty'
-        echo "Volume home is mounted on /mnt/a b"
-        echo "Stop with Ctrl-C, or: kill $$"
-        read -r line <"${0%/*}/../end"
-        echo "$line" >"${0%/*}/../ended"
-        """);
-    Shell.run(dir, "mkfifo end ended");
+  void startsABackgroundMountAndPrintsNothing() throws IOException {
+    launcher("echo 'troupe: /mnt/a b is not empty' >&2; echo 'Volume home is mounted'");
 
-    Shell.Outcome mounted = mount("rw");
+    assertThat(mount("rw")).isEqualTo(new Shell.Outcome(0, ""));
+    assertThat(arguments())
+        .startsWith("mount\nhome\n/mnt/a b\n--node\n10.0.0.1:2551\n")
+        .endsWith("--background\n");
+  }
 
-    assertThat(mounted).isEqualTo(new Shell.Outcome(0, ""));
-    assertThat(arguments()).startsWith("mount\nhome\n/mnt/a b\n--node\n10.0.0.1:2551\n");
-    assertThat(Shell.run(dir, "echo unmounted >end; cat ended")).isEqualTo("unmounted\n");
+  @Test
+  void staysInTheProcessGroupOfTheAutomounter() throws IOException {
+    String processGroup = "cut -d' ' -f5 /proc/self/stat";
+    launcher(processGroup + " >'" + dir.resolve("group") + "'");
+
+    mount("rw");
+
+    assertThat(Files.readString(dir.resolve("group"))).isEqualTo(Shell.run(dir, processGroup));
   }
 
   @Test

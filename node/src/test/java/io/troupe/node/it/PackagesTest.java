@@ -104,9 +104,31 @@ final class PackagesTest {
       Shell.run(dir, "umount " + mount);
       endsItsProcess(source);
 
+      mountsInASessionOfItsOwn(root, at);
+
       node.terminate();
     }
     remove();
+  }
+
+  private void mountsInASessionOfItsOwn(Path root, String at) {
+    // The pipe stays open for as long as any process keeps the caller's output.
+    String command = "usr/bin/troupe mount --background home " + mount + at + " 2>&1 | cat";
+    String output = Shell.run(root, environment() + command).strip();
+
+    assertThat(output).contains("Volume home is mounted on ", "Stop with: kill ");
+    assertThat(Shell.run(dir, "cat mount/a")).isEqualTo("kept");
+    String pid = output.substring(output.lastIndexOf(' ') + 1);
+    ProcessHandle server = ProcessHandle.of(Long.parseLong(pid)).orElseThrow();
+    assertThat(session(server)).isEqualTo(pid);
+    assertThat(server.children().map(this::session).toList()).containsOnly(pid);
+    Shell.run(dir, "umount " + mount);
+    Eventually.holds(
+        "the mount process exits", Duration.ofSeconds(30), () -> server.info().command().isEmpty());
+  }
+
+  private String session(ProcessHandle process) {
+    return Shell.run(dir, "cut -d' ' -f6 /proc/" + process.pid() + "/stat").strip();
   }
 
   private static void endsItsProcess(String source) {

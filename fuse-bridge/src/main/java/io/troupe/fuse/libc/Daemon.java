@@ -1,0 +1,48 @@
+package io.troupe.fuse.libc;
+
+import static java.lang.foreign.ValueLayout.JAVA_INT;
+
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.FunctionDescriptor;
+import java.lang.invoke.MethodHandle;
+import java.util.List;
+
+/** The steps of daemon(3) that follow the fork. */
+public final class Daemon {
+  private static final int STDOUT = 1;
+  private static final int STDERR = 2;
+
+  private static final MethodHandle SETSID =
+      Symbols.withErrno("setsid", FunctionDescriptor.of(JAVA_INT));
+  private static final MethodHandle DUP2 =
+      Symbols.withErrno("dup2", FunctionDescriptor.of(JAVA_INT, JAVA_INT, JAVA_INT));
+
+  private Daemon() {}
+
+  /**
+   * Moves this process into a new session, and pipes its standard output and error to a command.
+   *
+   * @param logger runs in the new session; it must close the output and error that it inherits
+   * @throws IOException if this process leads a process group, or the logger cannot be started
+   */
+  public static void detach(List<String> logger) throws IOException {
+    List<String> environment =
+        System.getenv().entrySet().stream().map(e -> e.getKey() + "=" + e.getValue()).toList();
+    try (Arena arena = Arena.ofConfined()) {
+      CallState state = CallState.allocate(arena);
+      Helper.check("setsid", (int) SETSID.invokeExact(state.memory()), state);
+      int log = Children.start(logger, environment, List.of()).input();
+      try {
+        Helper.check("dup2", (int) DUP2.invokeExact(state.memory(), log, STDOUT), state);
+        Helper.check("dup2", (int) DUP2.invokeExact(state.memory(), log, STDERR), state);
+      } finally {
+        Descriptors.close(log);
+      }
+    } catch (IOException e) {
+      throw e;
+    } catch (Throwable t) {
+      throw Symbols.unexpected(t);
+    }
+  }
+}
