@@ -1,8 +1,7 @@
 package io.troupe.node.cli;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.troupe.node.runtime.DataPermissions;
+import io.troupe.node.runtime.ProcessUser;
 import io.troupe.sharding.ClusterNode;
 import io.troupe.sharding.downing.Door;
 import java.io.IOException;
@@ -16,7 +15,7 @@ import java.nio.file.FileStore;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.concurrent.TimeUnit;
+import java.util.Optional;
 
 /**
  * What a machine has of what Troupe needs, a line each. Changes nothing.
@@ -26,8 +25,8 @@ import java.util.concurrent.TimeUnit;
 final class Checkup {
   private static final long SHARED_BYTES = 256L << 20;
   private static final long FREE_BYTES = 1L << 30;
-  private static final long CLOCK_SECONDS = 5;
 
+  private final Systemd systemd = Systemd.ofThisProcess();
   private boolean healthy = true;
 
   boolean isHealthy() {
@@ -57,29 +56,29 @@ final class Checkup {
         free > SHARED_BYTES,
         "shared memory: " + ByteSize.show(free) + " free in " + directory,
         "object streams need 256 MiB; start containers with --shm-size=1g");
+    if (systemd.deletesAtLogout(directory.toRealPath(), ProcessUser.current().uid())) {
+      expect(
+          false,
+          "shared memory in " + directory,
+          "systemd deletes your files there when you log out (RemoveIPC), also those of a running"
+              + " node or mount; run loginctl enable-linger");
+    }
   }
 
   /** Leases count on clocks that agree. */
-  void clock() throws InterruptedException {
-    String answer = "";
-    try {
-      Process p =
-          new ProcessBuilder("timedatectl", "show", "--property=NTPSynchronized", "--value")
-              .redirectErrorStream(true)
-              .start();
-      if (p.waitFor(CLOCK_SECONDS, TimeUnit.SECONDS)) {
-        answer = new String(p.getInputStream().readAllBytes(), UTF_8).strip();
-      } else {
-        p.destroyForcibly();
-      }
-    } catch (IOException e) {
-      // There is no systemd here.
-    }
+  void clock() {
+    Optional<Boolean> inSync = systemd.isClockSynchronized();
     expect(
-        answer.equals("yes"),
+        inSync.orElse(false),
         "clock is synchronised",
-        (answer.equals("no") ? "it is not" : "cannot be determined")
+        (inSync.isPresent() ? "it is not" : "cannot be determined")
             + "; the clocks of all nodes must agree, so run NTP");
+    if (inSync.isPresent()) {
+      expect(
+          systemd.waitsForClockAtBoot(),
+          "units wait for the clock at boot",
+          "they do not; on nodes, enable systemd-time-wait-sync, or chrony-wait with chrony");
+    }
   }
 
   /** Debian, for one, has a machine's own name stand for 127.0.1.1 in /etc/hosts. */

@@ -117,6 +117,8 @@ final class MountCommand implements Callable<Integer> {
         System.out.print(mounted);
         if (daemon.isPresent()) {
           daemon.get().reportReady(mounted);
+        } else if (left.isEmpty()) {
+          Systemd.ofThisProcess().notifyReady("Mounted");
         }
         end.await();
       }
@@ -130,7 +132,9 @@ final class MountCommand implements Callable<Integer> {
       VolumeFileSystem fs, FuseSettings settings, Config config, Optional<BackgroundMount> daemon)
       throws IOException {
     MountOption.tellWhatIsHidden(directory);
-    boolean takeOver = config.getBoolean("troupe.fuse.take-over");
+    boolean takeOver =
+        config.getBoolean("troupe.fuse.take-over")
+            && (background || !Systemd.ofThisProcess().preventsTakeOver());
     return FuseMount.mount(
         fs,
         directory,

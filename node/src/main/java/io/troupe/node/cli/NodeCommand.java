@@ -8,6 +8,7 @@ import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
@@ -118,6 +119,11 @@ final class NodeCommand implements Callable<Integer> {
     for (MountOption m : mounts) {
       FuseMount.check(m.directory());
     }
+    Systemd systemd = Systemd.ofThisProcess();
+    if (mounts.isEmpty()) {
+      // After an outage a node waits for its peers indefinitely, which must not block the boot.
+      var unused = systemd.notifyReadyAfter(Duration.ofMinutes(1));
+    }
     try (Foreground node = Foreground.of(NodeRuntime.start(options))) {
       for (MountOption m : mounts) {
         MountOption.tellWhatIsHidden(m.directory());
@@ -131,6 +137,7 @@ final class NodeCommand implements Callable<Integer> {
           String.join(",", roles.stream().map(Role::label).toList()),
           node.runtime().address());
       System.out.printf("Stop with Ctrl-C, or: kill %d%n", ProcessHandle.current().pid());
+      systemd.notifyReady("Running");
       CatchingUp.tell(node.runtime());
       node.awaitEnd();
     }

@@ -72,6 +72,7 @@ final class UpCommand implements Callable<Integer> {
       System.out.printf("Its data is in %s%n", options.data().toAbsolutePath().normalize());
       node.runtime().endWhenUnmounted();
       System.out.printf("Stop with Ctrl-C, or: kill %d%n", ProcessHandle.current().pid());
+      Systemd.ofThisProcess().notifyReady("Mounted");
       node.awaitEnd();
     }
     return 0;
