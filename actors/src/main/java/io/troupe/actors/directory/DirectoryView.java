@@ -80,6 +80,17 @@ public record DirectoryView(
     return members.stream().filter(this::isOnline).count() - (members.size() / 2 + 1);
   }
 
+  /**
+   * Counts the members of a group that are online and have all its data.
+   *
+   * @param status the report of the group's master; without it, every online member counts
+   */
+  public long completeReplicas(PartitionRecord group, Optional<PartitionStatus> status) {
+    return status.isEmpty()
+        ? group.members().stream().filter(this::isOnline).count()
+        : status.get().members().stream().filter(m -> m.isWhole() && isOnline(m.node())).count();
+  }
+
   /** One that is being removed only where there is no other: its name may have been used again. */
   public Optional<VolumeRecord> volume(String name) {
     return volumes.stream()

@@ -70,10 +70,7 @@ final class Copies {
 
   /** Those that are there and have everything, as far as the master has told. */
   private long whole(OsdSet set) {
-    PartitionStatus master = told.get(set.number());
-    return master == null
-        ? set.keepers().members().stream().filter(view::isOnline).count()
-        : master.members().stream().filter(m -> m.isWhole() && view.isOnline(m.node())).count();
+    return view.completeReplicas(set.keepers(), Optional.ofNullable(told.get(set.number())));
   }
 
   /**

@@ -7,6 +7,7 @@ import io.prometheus.metrics.instrumentation.jvm.JvmMetrics;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
 import io.troupe.actors.directory.Build;
 import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.StoreStats;
@@ -14,6 +15,7 @@ import io.troupe.node.config.ConfigurationException;
 import io.troupe.osd.store.Scrubber;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.util.List;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -28,6 +30,7 @@ public final class Metrics implements AutoCloseable {
   public record Sources(
       NodeId node,
       Supplier<DirectoryView> cluster,
+      Supplier<List<PartitionStatus>> partitions,
       Supplier<StoreStats> store,
       DoubleSupplier incompletePartitions,
       Supplier<Scrubber.Found> content,
@@ -36,6 +39,7 @@ public final class Metrics implements AutoCloseable {
   private Metrics(InetSocketAddress address, Sources sources) throws IOException {
     node(sources);
     cluster(sources.cluster());
+    missingReplicas(sources);
     store(sources.store());
     content(sources.content());
     counter(
@@ -135,6 +139,22 @@ public final class Metrics implements AutoCloseable {
         "troupe_cluster_volumes",
         "Volumes registered in the DIR.",
         () -> view.get().volumes().size());
+  }
+
+  private void missingReplicas(Sources sources) {
+    GaugeWithCallback.builder()
+        .name("troupe_cluster_missing_replicas")
+        .help("Offline or incomplete replicas of replica sets, metadata partitions and the DIR.")
+        .labelNames("kind")
+        .callback(
+            c -> {
+              MissingReplicas missing =
+                  new MissingReplicas(sources.cluster().get(), sources.partitions().get());
+              c.call((double) missing.data(), "data");
+              c.call((double) missing.metadata(), "metadata");
+              c.call((double) missing.dir(), "dir");
+            })
+        .register(registry);
   }
 
   private void nodes(

@@ -7,6 +7,7 @@ import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.AppenderBase;
 import io.prometheus.metrics.core.metrics.Counter;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
+import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.slf4j.LoggerFactory;
@@ -14,6 +15,10 @@ import org.slf4j.LoggerFactory;
 /** Counts the warnings and errors of the log by their event: all that a person should look at. */
 final class WarningCounter extends AppenderBase<ILoggingEvent> implements AutoCloseable {
   private static final Pattern EVENT = Pattern.compile("\\bevent=([a-z0-9-]{1,60})");
+
+  /** These start at 0, because Prometheus sees no increase in a series that starts at 1. */
+  private static final List<String> ALERTED_EVENTS =
+      List.of("clocks-apart", "damaged", "disk-fault", "disk-nearly-full", "no-majority");
 
   private final Counter warnings;
   private final Logger root;
@@ -26,6 +31,10 @@ final class WarningCounter extends AppenderBase<ILoggingEvent> implements AutoCl
             .labelNames("event", "level")
             .register(registry);
     this.root = root;
+    for (String event : ALERTED_EVENTS) {
+      warnings.initLabelValues(event, Level.WARN.toString());
+      warnings.initLabelValues(event, Level.ERROR.toString());
+    }
   }
 
   static WarningCounter follow(PrometheusRegistry registry) {

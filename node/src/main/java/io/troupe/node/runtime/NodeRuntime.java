@@ -89,6 +89,9 @@ public final class NodeRuntime implements AutoCloseable {
   private static final Duration STOP_LIMIT = Duration.ofSeconds(15);
   private static final Duration READY_LIMIT = Duration.ofSeconds(30);
   private static final Duration DIRECTORY_LIMIT = Duration.ofSeconds(10);
+
+  /** Well below the 10 s after which Prometheus abandons a scrape by default. */
+  private static final Duration SCRAPE_LIMIT = Duration.ofSeconds(2);
   private static final Duration FOREVER = Duration.ofDays(10_000);
 
   private final DataDirectory data;
@@ -423,6 +426,7 @@ public final class NodeRuntime implements AutoCloseable {
                   new Metrics.Sources(
                       node(),
                       registry::view,
+                      () -> partitions(SCRAPE_LIMIT),
                       store::stats,
                       () -> behind().partitions(),
                       () -> osd.map(OsdRole::found).orElse(Scrubber.Found.NOTHING),
@@ -451,21 +455,28 @@ public final class NodeRuntime implements AutoCloseable {
    * Those of which it has all content now, as their masters told the directory lately; none where
    * that does not answer.
    */
-  public Set<Integer> wholeSets() throws InterruptedException {
-    CompletionStage<Result<List<PartitionStatus>>> told =
-        entities.ask(DirectoryCommand.GetPartitions::new, DIRECTORY_LIMIT);
+  public Set<Integer> wholeSets() {
+    return partitions(DIRECTORY_LIMIT).stream()
+        .filter(p -> p.members().stream().anyMatch(m -> m.node().equals(node()) && m.isWhole()))
+        .map(p -> OsdSet.ofLog(p.partition()))
+        .filter(set -> set != 0)
+        .collect(Collectors.toSet());
+  }
+
+  /** The masters' latest reports to the DIR; empty if the DIR does not answer in time. */
+  private List<PartitionStatus> partitions(Duration limit) {
+    CompletionStage<Result<List<PartitionStatus>>> reply =
+        entities.ask(DirectoryCommand.GetPartitions::new, limit);
     try {
-      return told.toCompletableFuture().get()
+      return reply.toCompletableFuture().get(limit.toMillis(), TimeUnit.MILLISECONDS)
               instanceof Result.Ok<List<PartitionStatus>>(List<PartitionStatus> all)
-          ? all.stream()
-              .filter(
-                  p -> p.members().stream().anyMatch(m -> m.node().equals(node()) && m.isWhole()))
-              .map(p -> OsdSet.ofLog(p.partition()))
-              .filter(set -> set != 0)
-              .collect(Collectors.toSet())
-          : Set.of();
-    } catch (ExecutionException e) {
-      return Set.of();
+          ? all
+          : List.of();
+    } catch (ExecutionException | TimeoutException e) {
+      return List.of();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return List.of();
     }
   }
 

@@ -18,10 +18,13 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.regex.MatchResult;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -49,6 +52,11 @@ class MetricsTest {
     return new ServiceRecord(node, List.of(Role.OSD), "h:1", Optional.empty(), 100, free);
   }
 
+  private static Metrics.Sources sources(Store store) {
+    return new Metrics.Sources(
+        NODE, MetricsTest::view, List::of, store::stats, () -> 2, () -> FOUND, () -> 4);
+  }
+
   private static String get(int port) throws IOException, InterruptedException {
     URI uri = URI.create("http://127.0.0.1:" + port + "/metrics");
     try (HttpClient http = HttpClient.newHttpClient()) {
@@ -60,11 +68,7 @@ class MetricsTest {
   @Test
   void tellsWhatPrometheusAsks() throws Exception {
     try (Store store = Store.open(dir, StoreOptions.defaults());
-        Metrics metrics =
-            Metrics.serve(
-                "127.0.0.1:0",
-                new Metrics.Sources(
-                    NODE, MetricsTest::view, store::stats, () -> 2, () -> FOUND, () -> 4))) {
+        Metrics metrics = Metrics.serve("127.0.0.1:0", sources(store))) {
       LoggerFactory.getLogger("test").warn("directory=/d event=disk-nearly-full");
       LoggerFactory.getLogger("test").info("event=not-counted");
 
@@ -81,14 +85,25 @@ class MetricsTest {
           .anyMatch(line -> line.startsWith("jvm_memory_used_bytes"))
           .noneMatch(line -> line.contains("not-counted"));
 
-      assertThatThrownBy(
-              () ->
-                  Metrics.serve(
-                      "127.0.0.1:" + metrics.port(),
-                      new Metrics.Sources(
-                          NODE, MetricsTest::view, store::stats, () -> 0, () -> FOUND, () -> 4)))
+      assertThatThrownBy(() -> Metrics.serve("127.0.0.1:" + metrics.port(), sources(store)))
           .isInstanceOf(ConfigurationException.class)
           .hasMessageContaining("troupe.node.metrics");
+    }
+  }
+
+  @Test
+  void aFreshNodeHasEverySeriesThatTheAlertRulesUse() throws Exception {
+    List<String> used =
+        Pattern.compile("troupe_\\w+|event=\"[a-z-]+\"")
+            .matcher(Files.readString(Path.of("src/dist/share/prometheus/alerts.yml")))
+            .results()
+            .map(MatchResult::group)
+            .toList();
+
+    try (Store store = Store.open(dir, StoreOptions.defaults());
+        Metrics metrics = Metrics.serve("127.0.0.1:0", sources(store))) {
+      assertThat(used).contains("event=\"damaged\"", "troupe_cluster_missing_replicas");
+      assertThat(get(metrics.port())).contains(used);
     }
   }
 
@@ -102,6 +117,7 @@ class MetricsTest {
                       new Metrics.Sources(
                           NODE,
                           MetricsTest::view,
+                          List::of,
                           () -> {
                             throw new AssertionError("nobody asks");
                           },

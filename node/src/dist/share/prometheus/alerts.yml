@@ -1,0 +1,83 @@
+# Prometheus alert rules for Troupe. Scrape all nodes of a cluster in one job whose name starts with "troupe".
+# Every node reports the cluster-wide gauges, so their rules aggregate by job.
+# Disk faults and damage are logged once an hour, so their rules look back 75 minutes.
+groups:
+  - name: troupe
+    rules:
+      - alert: TroupeMetricsDown
+        expr: up{job=~"troupe.*"} == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} does not serve metrics; check that the node is running."
+
+      - alert: TroupeNodeOffline
+        expr: max by (job) (troupe_cluster_nodes{status="offline"}) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "A node is offline; troupe status names it."
+
+      - alert: TroupeReplicasMissing
+        expr: max by (job, kind) (troupe_cluster_missing_replicas) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Replicas of kind {{ $labels.kind }} are offline or incomplete; run troupe status."
+
+      - alert: TroupeNodeBehind
+        expr: troupe_node_incomplete_partitions > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has not caught up for an hour; run troupe partition list."
+
+      - alert: TroupeDiskSpaceLow
+        expr: min by (job, address) (troupe_disk_free_bytes / troupe_disk_size_bytes) < 0.05
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.address }} has less than 5% free space; delete files or add a node."
+
+      - alert: TroupeClockOffset
+        expr: max by (job, address) (abs(troupe_clock_ahead_seconds)) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.address }} differs from the DIR's; run NTP on all nodes."
+
+      - alert: TroupeDataLost
+        expr: troupe_scrub_damaged_objects > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has objects without a readable replica; its log names the files."
+
+      - alert: TroupeDiskFull
+        expr: sum without (level) (increase(troupe_warnings_total{event="disk-nearly-full"}[10m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} rejects new data; delete files or add a node."
+
+      - alert: TroupeDiskFault
+        expr: sum without (level) (increase(troupe_warnings_total{event="disk-fault"}[75m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "A disk operation failed on {{ $labels.instance }}; check its log and its disk."
+
+      - alert: TroupeDataDamaged
+        expr: sum without (level) (increase(troupe_warnings_total{event="damaged"}[75m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} found damaged data; check its log and its disk."
+
+      - alert: TroupeLeasesUnsafe
+        expr: sum without (level) (increase(troupe_warnings_total{event="clocks-apart"}[10m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} sees clocks too far apart for safe leases; run NTP on all nodes."
+
+      - alert: TroupeNoQuorum
+        expr: sum without (level) (increase(troupe_warnings_total{event="no-majority"}[10m])) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Changes on {{ $labels.instance }} had to wait for a quorum; run troupe status."

@@ -1,0 +1,72 @@
+# promtool test rules node/src/test/prometheus/alerts-test.yml
+rule_files: [../../dist/share/prometheus/alerts.yml]
+tests:
+  - name: the first warning of a process raises an alert, which later resolves
+    interval: 1m
+    input_series:
+      - {series: 'troupe_warnings_total{event="disk-nearly-full",level="WARN"}', values: 0x5 1x90}
+      - {series: 'troupe_warnings_total{event="disk-fault",level="ERROR"}', values: 0x5 1x90}
+      - {series: 'troupe_warnings_total{event="damaged",level="ERROR"}', values: 0x5 1x90}
+      - {series: 'troupe_warnings_total{event="clocks-apart",level="ERROR"}', values: 0x5 1x90}
+      - {series: 'troupe_warnings_total{event="no-majority",level="WARN"}', values: 0x5 1x90}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 5m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 6m
+        exp_samples:
+          - {labels: '{alertname="TroupeDiskFull"}', value: 1}
+          - {labels: '{alertname="TroupeDiskFault"}', value: 1}
+          - {labels: '{alertname="TroupeDataDamaged"}', value: 1}
+          - {labels: '{alertname="TroupeLeasesUnsafe"}', value: 1}
+          - {labels: '{alertname="TroupeNoQuorum"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 90m
+        exp_samples: []
+
+  - name: a restart raises nothing, and a lost node raises each alert once
+    interval: 1m
+    input_series:
+      - {series: 'up{job="troupe",instance="c"}', values: 1 0x2 1x15 0x30}
+      - {series: 'up{job="other"}', values: 0x50}
+      - {series: 'troupe_cluster_nodes{job="troupe",instance="a",status="offline"}', values: 0 1x2 0x15 1x30}
+      - {series: 'troupe_cluster_nodes{job="troupe",instance="b",status="offline"}', values: 0 1x2 0x15 1x30}
+      - {series: 'troupe_cluster_missing_replicas{job="troupe",instance="a",kind="data"}', values: 0 1x2 0x15 1x30}
+      - {series: 'troupe_cluster_missing_replicas{job="troupe",instance="b",kind="data"}', values: 0 1x2 0x15 1x30}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 3m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 19m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 40m
+        exp_samples:
+          - {labels: '{alertname="TroupeMetricsDown"}', value: 1}
+          - {labels: '{alertname="TroupeNodeOffline"}', value: 1}
+          - {labels: '{alertname="TroupeReplicasMissing"}', value: 1}
+
+  - name: gauges raise alerts for as long as the state lasts
+    interval: 1m
+    input_series:
+      - {series: 'troupe_disk_size_bytes{address="a"}', values: 100x100}
+      - {series: 'troupe_disk_free_bytes{address="a"}', values: 5x10 4x70 50x10}
+      - {series: 'troupe_clock_ahead_seconds{address="a"}', values: 0x10 -3x70 0x10}
+      - {series: 'troupe_scrub_damaged_objects', values: 0x10 1x70 0x10}
+      - {series: 'troupe_node_incomplete_partitions', values: 0x10 1x70 0x10}
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples: []
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 80m
+        exp_samples:
+          - {labels: '{alertname="TroupeDiskSpaceLow"}', value: 1}
+          - {labels: '{alertname="TroupeClockOffset"}', value: 1}
+          - {labels: '{alertname="TroupeDataLost"}', value: 1}
+          - {labels: '{alertname="TroupeNodeBehind"}', value: 1}
+      - expr: count by (alertname) (ALERTS{alertstate="firing"})
+        eval_time: 85m
+        exp_samples: []
