@@ -100,6 +100,7 @@ public final class FuseMount implements AutoCloseable {
    * Runs once the mount is visible, and before its supervisor process inherits the session and the
    * output of this process. If it throws, the volume is unmounted.
    */
+  @FunctionalInterface
   public interface OnMounted {
     void run() throws IOException;
   }

@@ -130,8 +130,9 @@ final class MountHelperTest {
 
     Shell.run(dir, "bin/mount.troupe '" + source + "' /mnt");
 
+    String nodes = source.substring(0, source.indexOf('/'));
     assertThat(arguments())
-        .startsWith("mount\nhome\n/mnt\n--node\n" + source.substring(0, source.indexOf('/')) + "\n")
+        .startsWith("mount\nhome\n/mnt\n--node\n" + nodes + "\n")
         .contains("-Dtroupe.fuse.source=" + source + "\n");
   }
 

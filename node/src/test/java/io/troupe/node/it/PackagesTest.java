@@ -12,6 +12,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.regex.Pattern;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Assumptions;
 import org.junit.jupiter.api.BeforeEach;
@@ -63,6 +66,7 @@ final class PackagesTest {
     assertThat(Shell.run(dir, environment() + "opt/troupe-*/bin/troupe --version"))
         .startsWith("troupe ")
         .doesNotContain("not packaged");
+    checkManualAndNotices();
 
     install();
     Path root = dir.resolve("root");
@@ -109,6 +113,30 @@ final class PackagesTest {
       node.terminate();
     }
     remove();
+  }
+
+  private void checkManualAndNotices() throws IOException {
+    assertThat(Shell.run(dir, "ls opt/troupe-*/docs")).contains("keys.md");
+    assertThat(Shell.run(dir, "dpkg-deb --contents packages/troupe_*.deb"))
+        .contains("doc/troupe/docs/keys.md", "man1/troupe.1.gz", "prometheus/alerts.yml");
+    assertThat(Shell.run(dir, "cat opt/troupe-*/THIRD-PARTY-NOTICES"))
+        .contains("Apache Pekko", "Objenesis", "Prometheus", "Bouncy Castle", "QOS.ch");
+
+    List<String> listed =
+        Pattern.compile("`([a-z0-9.]+)`")
+            .matcher(Shell.run(dir, "cat opt/troupe-*/THIRD-PARTY.md"))
+            .results()
+            .map(match -> match.group(1).replace('.', '/') + "/")
+            .toList();
+    try (ZipFile jar = new ZipFile(JAR)) {
+      List<String> unlisted =
+          jar.stream()
+              .map(ZipEntry::getName)
+              .filter(name -> name.endsWith(".class") && !name.matches("(io/troupe|META-INF)/.*"))
+              .filter(name -> listed.stream().noneMatch(name::startsWith))
+              .toList();
+      assertThat(unlisted).as("classes of libraries that THIRD-PARTY.md lacks").isEmpty();
+    }
   }
 
   private void mountsInASessionOfItsOwn(Path root, String at) {
