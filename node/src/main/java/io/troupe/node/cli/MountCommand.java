@@ -60,12 +60,18 @@ final class MountCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     Optional<Inheritance> left = Inheritance.ofThisProcess();
     // A process that takes over a background mount is detached already.
-    if (!background || left.isPresent()) {
+    if (left.isPresent()) {
       return serve(left, Optional.empty());
     }
-    return BackgroundMount.isChild()
-        ? serve(left, Optional.of(BackgroundMount.ofChild()))
-        : BackgroundMount.start(successor());
+    if (BackgroundMount.isChild()) {
+      return serve(left, Optional.of(BackgroundMount.ofChild()));
+    }
+    if (background) {
+      // Without the flag, a release that does not know it can take over after a rollback.
+      return BackgroundMount.start(
+          successor().stream().filter(argument -> !argument.equals("--background")).toList());
+    }
+    return serve(left, Optional.empty());
   }
 
   private int serve(Optional<Inheritance> left, Optional<BackgroundMount> daemon)
@@ -112,7 +118,7 @@ final class MountCommand implements Callable<Integer> {
                 "Volume %s is mounted on %s%nStop with%s: kill %d%n",
                 volume,
                 mount.directory(),
-                left.isPresent() || background ? "" : " Ctrl-C, or",
+                left.isPresent() || daemon.isPresent() ? "" : " Ctrl-C, or",
                 ProcessHandle.current().pid());
         System.out.print(mounted);
         if (daemon.isPresent()) {
@@ -134,7 +140,7 @@ final class MountCommand implements Callable<Integer> {
     MountOption.tellWhatIsHidden(directory);
     boolean takeOver =
         config.getBoolean("troupe.fuse.take-over")
-            && (background || !Systemd.ofThisProcess().preventsTakeOver());
+            && (daemon.isPresent() || !Systemd.ofThisProcess().preventsTakeOver());
     return FuseMount.mount(
         fs,
         directory,

@@ -2,6 +2,7 @@ package io.troupe.node.it;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.fuse.estate.Server;
 import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
 import io.troupe.testkit.Prerequisite;
@@ -12,6 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.zip.ZipEntry;
 import java.util.zip.ZipFile;
@@ -150,9 +152,25 @@ final class PackagesTest {
     ProcessHandle server = ProcessHandle.of(Long.parseLong(pid)).orElseThrow();
     assertThat(session(server)).isEqualTo(pid);
     assertThat(server.children().map(this::session).toList()).containsOnly(pid);
+    assertThat(Shell.run(dir, "cat /proc/" + pid + "/cmdline")).doesNotContain("--background");
+
+    ProcessHandle last = remount(root).orElse(server);
+    assertThat(session(last)).isEqualTo(pid);
+    assertThat(Shell.run(dir, "cat mount/a")).isEqualTo("kept");
+
     Shell.run(dir, "umount " + mount);
     Eventually.holds(
-        "the mount process exits", Duration.ofSeconds(30), () -> server.info().command().isEmpty());
+        "the mount process exits", Duration.ofSeconds(30), () -> last.info().command().isEmpty());
+  }
+
+  /** Returns the process that has taken over, or nothing before Linux 6.9. */
+  private Optional<ProcessHandle> remount(Path root) {
+    if (Shell.attempt(mount, "getfattr -n user." + Server.ATTRIBUTE + " .").status() != 0) {
+      return Optional.empty();
+    }
+    String output = Shell.run(root, environment() + "usr/bin/troupe remount " + mount);
+    String pid = output.replaceFirst("(?s).*Process (\\d+) serves .*", "$1");
+    return ProcessHandle.of(Long.parseLong(pid));
   }
 
   private String session(ProcessHandle process) {
