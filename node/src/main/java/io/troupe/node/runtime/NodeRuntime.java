@@ -92,6 +92,7 @@ public final class NodeRuntime implements AutoCloseable {
 
   /** Well below the 10 s after which Prometheus abandons a scrape by default. */
   private static final Duration SCRAPE_LIMIT = Duration.ofSeconds(2);
+
   private static final Duration FOREVER = Duration.ofDays(10_000);
 
   private final DataDirectory data;
