@@ -86,7 +86,7 @@ final class MountHelperTest {
     mount("rw,noexec,nosuid,nodev,ro,noatime,exec");
 
     assertThat(arguments())
-        .contains("-Dtroupe.fuse.source=" + SOURCE + "\n")
+        .contains("-Dtroupe.fuse.source=\"" + SOURCE + "\"\n")
         .containsSubsequence("read-only=false\n", "read-only=true\n")
         .contains("-Dtroupe.fuse.nosuid=true\n", "-Dtroupe.fuse.nodev=true\n")
         .containsSubsequence("-Dtroupe.fuse.noexec=true\n", "-Dtroupe.fuse.noexec=false\n")
@@ -133,7 +133,7 @@ final class MountHelperTest {
     String nodes = source.substring(0, source.indexOf('/'));
     assertThat(arguments())
         .startsWith("mount\nhome\n/mnt\n--node\n" + nodes + "\n")
-        .contains("-Dtroupe.fuse.source=" + source + "\n");
+        .contains("-Dtroupe.fuse.source=\"" + source + "\"\n");
   }
 
   @ParameterizedTest

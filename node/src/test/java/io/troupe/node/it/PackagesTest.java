@@ -184,7 +184,7 @@ final class PackagesTest {
         () ->
             ProcessHandle.allProcesses()
                 .flatMap(p -> p.info().arguments().stream())
-                .noneMatch(a -> List.of(a).contains("-Dtroupe.fuse.source=" + source)));
+                .noneMatch(a -> List.of(a).contains("-Dtroupe.fuse.source=\"" + source + "\"")));
   }
 
   /** As on a machine of its own, scripts of the package included. */
