@@ -1,5 +1,6 @@
 package io.troupe.gateway.nio;
 
+import io.troupe.actors.fs.NameText;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -23,26 +24,7 @@ final class Text {
 
   static String of(byte[] bytes) {
     String text = new String(bytes, StandardCharsets.UTF_8);
-    return text.indexOf('\uFFFD') < 0 ? text : escaped(bytes);
-  }
-
-  private static String escaped(byte[] bytes) {
-    CharsetDecoder decoder =
-        StandardCharsets.UTF_8
-            .newDecoder()
-            .onMalformedInput(CodingErrorAction.REPORT)
-            .onUnmappableCharacter(CodingErrorAction.REPORT);
-    ByteBuffer in = ByteBuffer.wrap(bytes);
-    CharBuffer out = CharBuffer.allocate(bytes.length);
-    for (CoderResult r = decoder.decode(in, out, true);
-        r.isError();
-        r = decoder.decode(in, out, true)) {
-      for (int i = 0; i < r.length(); i++) {
-        out.put((char) (ESCAPE + (in.get() & 0xFF)));
-      }
-      decoder.reset();
-    }
-    return out.flip().toString();
+    return text.indexOf('\uFFFD') < 0 ? text : NameText.decode(bytes);
   }
 
   /**

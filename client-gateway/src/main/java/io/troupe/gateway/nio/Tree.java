@@ -1,5 +1,6 @@
 package io.troupe.gateway.nio;
 
+import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.actors.access.Rights;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -132,12 +133,20 @@ final class Tree {
 
   /** Another name of a file; of a symbolic link itself, not of what it leads to. */
   void link(TroupePath path, TroupePath existing) throws IOException {
-    if (path.fileSystem() != existing.fileSystem()) {
+    Tree source = existing.fileSystem().tree();
+    if (!isSameVolume(source)) {
       throw Failures.of(Errno.EXDEV, "", path);
     }
-    Attributes a = attributes(existing, false);
+    Attributes a = source.attributes(existing, false);
     Walk.Found place = free(path);
     Failures.value(fs.link(a.inode(), place.directory(), place.name()), path);
+  }
+
+  /** A program can open one volume twice, through different nodes. */
+  private boolean isSameVolume(Tree other) {
+    return fs instanceof VolumeFileSystem ours && other.fs instanceof VolumeFileSystem theirs
+        ? ours.volume().equals(theirs.volume())
+        : this == other;
   }
 
   // ---- what goes
