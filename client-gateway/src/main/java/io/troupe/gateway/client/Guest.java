@@ -1,9 +1,8 @@
 package io.troupe.gateway.client;
 
-import io.troupe.actors.directory.DirectoryView;
-import java.util.Optional;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.ports.GuestLinks;
@@ -16,6 +15,7 @@ import io.troupe.sharding.security.Artery;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -127,8 +127,7 @@ final class Guest implements Remote {
 
   @Override
   public Diagnosis diagnose() {
-    Optional<String> listening =
-        Remote.firstListening(entrances.inTurn(DirectoryView.EMPTY));
+    Optional<String> listening = Remote.firstListening(entrances.inTurn(DirectoryView.EMPTY));
     String silent =
         "no node answers at " + entrances.told() + "; is one running there, and one with role dir?";
     return listening

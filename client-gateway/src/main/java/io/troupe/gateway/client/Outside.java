@@ -1,7 +1,5 @@
 package io.troupe.gateway.client;
 
-import java.util.stream.Stream;
-import java.net.Inet4Address;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.DirectoryView;
@@ -15,6 +13,7 @@ import io.troupe.sharding.downing.Door;
 import io.troupe.sharding.joining.ClusterIds;
 import io.troupe.sharding.joining.Waiting;
 import io.troupe.sharding.security.Artery;
+import java.net.Inet4Address;
 import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,6 +21,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
@@ -174,7 +174,10 @@ final class Outside implements Remote {
     if (socket.isUnresolved()) {
       return new Diagnosis(none + ": the name has no address", false);
     }
-    Door.Answer probed = listening.isPresent() ? Door.Answer.OPENED : Door.knock(socket).toCompletableFuture().join();
+    Door.Answer probed =
+        listening.isPresent()
+            ? Door.Answer.OPENED
+            : Door.knock(socket).toCompletableFuture().join();
     return switch (probed) {
       case REFUSED -> new Diagnosis(none + "; is one running there?", false);
       case NONE -> new Diagnosis(none + ": the host is unreachable", false);
@@ -252,8 +255,7 @@ final class Outside implements Remote {
 
   private void renew(Consumer<ActorSystem<?>> renewed) {
     try {
-      Optional<String> there =
-          Remote.firstListening(entrances.inTurn(port.view()));
+      Optional<String> there = Remote.firstListening(entrances.inTurn(port.view()));
       if (there.isPresent()) {
         ActorSystem<?> next = start(List.of(there.get()));
         if (port.moveTo(next, link(next)).toCompletableFuture().join() && takeOver(next)) {

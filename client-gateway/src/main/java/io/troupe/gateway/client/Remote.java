@@ -1,11 +1,5 @@
 package io.troupe.gateway.client;
 
-import java.util.stream.Stream;
-import java.util.function.LongSupplier;
-import io.troupe.sharding.downing.Door;
-import java.net.InetSocketAddress;
-import java.util.concurrent.CompletionStage;
-import java.util.function.Supplier;
 import com.typesafe.config.Config;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.errors.Errno;
@@ -14,15 +8,21 @@ import io.troupe.actors.session.SessionEvent;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.ports.OutsidePort;
 import io.troupe.sharding.ClusterNode;
+import io.troupe.sharding.downing.Door;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.LoggerFactory;
@@ -76,7 +76,8 @@ sealed interface Remote extends AutoCloseable permits Outside, Guest {
                       : remote.port().refresh().thenApply(view -> true),
               remote::diagnose,
               CONNECT_ROUND,
-              settings.metadataTimeout(), System::nanoTime);
+              settings.metadataTimeout(),
+              System::nanoTime);
       if (!connected) {
         return Optional.empty();
       }
@@ -99,7 +100,8 @@ sealed interface Remote extends AutoCloseable permits Outside, Guest {
       Supplier<CompletionStage<T>> request,
       Supplier<Diagnosis> diagnose,
       Duration round,
-      Duration limit, LongSupplier nanos)
+      Duration limit,
+      LongSupplier nanos)
       throws InterruptedException {
     long begin = nanos.getAsLong();
     while (true) {
@@ -118,7 +120,10 @@ sealed interface Remote extends AutoCloseable permits Outside, Guest {
                   .formatted(diagnosis.message(), waited.toSeconds()));
         }
         LoggerFactory.getLogger(Remote.class)
-            .warn("event=still-connecting waited={}s cause=\"{}\"", waited.toSeconds(), diagnosis.message());
+            .warn(
+                "event=still-connecting waited={}s cause=\"{}\"",
+                waited.toSeconds(),
+                diagnosis.message());
       }
     }
   }

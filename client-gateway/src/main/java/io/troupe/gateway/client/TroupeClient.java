@@ -203,7 +203,8 @@ public final class TroupeClient implements AutoCloseable {
    * @param address {@code host:port} of a node, or {@code host} for port 2551, with commas between
    *     several; it has to be able to connect back
    * @throws FsException EIO if no node admits this client within 10 s, or within {@code
-   *     troupe.gateway.metadata-timeout} while a node listens but does not answer; EACCES if its key cannot be read or has expired
+   *     troupe.gateway.metadata-timeout} while a node listens but does not answer; EACCES if its
+   *     key cannot be read or has expired
    * @throws IllegalStateException where the JVM lacks an option, which the message names
    */
   public static TroupeClient connect(String address) {
@@ -220,7 +221,8 @@ public final class TroupeClient implements AutoCloseable {
    *     several; it has to be able to connect back
    * @param config overrides the documented settings
    * @throws FsException EIO if no node admits this client within 10 s, or within {@code
-   *     troupe.gateway.metadata-timeout} while a node listens but does not answer; EACCES if its key cannot be read or has expired
+   *     troupe.gateway.metadata-timeout} while a node listens but does not answer; EACCES if its
+   *     key cannot be read or has expired
    * @throws IllegalArgumentException where a setting is out of its range
    * @throws IllegalStateException where the JVM lacks an option, which the message names
    */

@@ -1,6 +1,5 @@
 package io.troupe.gateway.content;
 
-import io.troupe.gateway.succession.Succession.RollbackListener;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -14,6 +13,7 @@ import io.troupe.gateway.io.ObjectRange;
 import io.troupe.gateway.io.StripedIo;
 import io.troupe.gateway.journal.JournalFile;
 import io.troupe.gateway.journal.WriteJournal;
+import io.troupe.gateway.succession.Succession.RollbackListener;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.LinkedHashMap;

@@ -1,6 +1,5 @@
 package io.troupe.gateway.fs;
 
-import io.troupe.gateway.content.WriteBack;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
@@ -12,6 +11,7 @@ import io.troupe.gateway.content.FileContent;
 import io.troupe.gateway.content.Flush;
 import io.troupe.gateway.content.KnownContent;
 import io.troupe.gateway.content.OpenInode;
+import io.troupe.gateway.content.WriteBack;
 import io.troupe.gateway.opens.Handles;
 import io.troupe.gateway.succession.Memo;
 import java.util.concurrent.CompletionStage;
@@ -22,7 +22,12 @@ import java.util.function.Supplier;
  * here of the files that are open.
  */
 record AttributeCalls(
-    HeldReads reads, ChangeCalls changes, Handles files, FileContent content, Flush flush, WriteBack writeBack) {
+    HeldReads reads,
+    ChangeCalls changes,
+    Handles files,
+    FileContent content,
+    Flush flush,
+    WriteBack writeBack) {
   CompletionStage<Result<Attributes>> overlaid(Supplier<CompletionStage<Result<Attributes>>> ask) {
     return files.overlaid(ask, (attributes, overlay) -> overlay.apply(attributes));
   }
@@ -68,7 +73,7 @@ record AttributeCalls(
                     a -> {
                       if (change.mtime().isPresent()) {
                         known.timesSet(a, writes);
-writeBack.rolledBack(open);
+                        writeBack.rolledBack(open);
                       }
                       return known.overlay(a);
                     }));

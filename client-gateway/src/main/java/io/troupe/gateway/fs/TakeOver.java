@@ -1,6 +1,5 @@
 package io.troupe.gateway.fs;
 
-import io.troupe.gateway.content.WriteBack;
 import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.delegation.Term;
 import io.troupe.actors.directory.Protocol;
@@ -17,6 +16,7 @@ import io.troupe.gateway.backlog.Backlogs;
 import io.troupe.gateway.content.Flush;
 import io.troupe.gateway.content.Flushing;
 import io.troupe.gateway.content.OpenInode;
+import io.troupe.gateway.content.WriteBack;
 import io.troupe.gateway.content.WriteRecovery;
 import io.troupe.gateway.delegation.Holder;
 import io.troupe.gateway.io.Timer;

@@ -1,6 +1,5 @@
 package io.troupe.gateway.nio;
 
-import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.actors.access.Rights;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -12,6 +11,7 @@ import io.troupe.actors.volume.AttributeChange;
 import io.troupe.gateway.client.TroupeFile;
 import io.troupe.gateway.fs.InodeFileSystem;
 import io.troupe.gateway.fs.OpenedFile;
+import io.troupe.gateway.fs.VolumeFileSystem;
 import java.io.IOException;
 import java.nio.file.AccessMode;
 import java.nio.file.NoSuchFileException;

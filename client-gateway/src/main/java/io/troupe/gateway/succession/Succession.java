@@ -1,11 +1,11 @@
 package io.troupe.gateway.succession;
 
-import java.util.function.Supplier;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.locks.Lock;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /** A client whose process may be followed by another one, or follows one. Thread-safe. */
 public interface Succession {

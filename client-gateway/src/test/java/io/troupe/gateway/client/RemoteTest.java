@@ -23,7 +23,8 @@ final class RemoteTest {
           return new Remote.Diagnosis("the cause", mayBeLoad);
         },
         ROUND,
-        ROUND.multipliedBy(6), () -> failedRounds * ROUND.toNanos());
+        ROUND.multipliedBy(6),
+        () -> failedRounds * ROUND.toNanos());
   }
 
   @Test

@@ -1,18 +1,18 @@
 package io.troupe.fuse.estate;
 
-import java.util.concurrent.TimeUnit;
-import java.time.Duration;
-import java.util.Objects;
-import java.util.HashSet;
-import java.util.Set;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.gateway.succession.Succession;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**

@@ -19,8 +19,8 @@ public record Timing(long maxLease, long drift, long timeout, int retries) {
     if (maxLease < least) {
       throw new IllegalArgumentException(
           ("a lease of %d ms is too short for clocks that may be %d ms off and messages that may"
-               + " take %d ms: it must last 7 times the drift and 6 times the message timeout, %d"
-               + " ms")
+                  + " take %d ms: it must last 7 times the drift and 6 times the message timeout, %d"
+                  + " ms")
               .formatted(maxLease / 1000, drift / 1000, timeout / 1000, least / 1000));
     }
   }

@@ -1,6 +1,5 @@
 package io.troupe.gateway.fs;
 
-import java.util.function.Supplier;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.VolumeId;
@@ -31,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 
@@ -266,7 +266,8 @@ final class SimMount implements OuterCache {
     handles.replaceAll(
         (number, h) ->
             h.inode() == inode
-                ? new Succession.Inherited(number, inode, h.written().map(w -> w.atMost(current.get())))
+                ? new Succession.Inherited(
+                    number, inode, h.written().map(w -> w.atMost(current.get())))
                 : h);
   }
 

@@ -1,16 +1,16 @@
 package io.troupe.gateway.fs;
 
-import io.troupe.actors.volume.AttributeChange;
-import io.troupe.actors.fs.FileTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
+import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.VolumeCommand;
@@ -195,7 +195,8 @@ final class SizeMarkSimTest {
     run.writer.opened(run.handle, run.inode);
     run.writer.written(run.handle);
     FileTime past = new FileTime(-1, 0);
-    run.call(run.writer, fs -> fs.setAttributes(run.inode, AttributeChange.NONE.withMtime(past))).orThrow();
+    run.call(run.writer, fs -> fs.setAttributes(run.inode, AttributeChange.NONE.withMtime(past)))
+        .orThrow();
     run.call(run.writer, fs -> fs.fsync(run.handle)).orThrow();
     run.cluster.mrc.kill();
     run.cluster.mrc.start();
