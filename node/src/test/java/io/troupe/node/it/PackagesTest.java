@@ -37,6 +37,9 @@ final class PackagesTest {
 
   private static final String JDK = "TROUPE_JAVA_HOME=" + System.getProperty("java.home");
 
+  /** Linking and compressing a runtime shares the processors with the clusters of other tests. */
+  private static final long PACKAGING_SECONDS = 600;
+
   @TempDir Path dir;
   private Path mount = Path.of("");
 
@@ -48,7 +51,8 @@ final class PackagesTest {
         Path.of("."),
         "%s TROUPE_CACHE=no %s src/dist/package '%s' '%s'"
             .formatted(
-                JDK, TestLength.isFull() ? "" : "TROUPE_RUNTIME=no", JAR, dir.resolve("packages")));
+                JDK, TestLength.isFull() ? "" : "TROUPE_RUNTIME=no", JAR, dir.resolve("packages")),
+        PACKAGING_SECONDS);
   }
 
   /** Of whoever uses the packages. */

@@ -18,6 +18,10 @@ final class Shell {
 
   /** Runs a shell command line in the directory. */
   static Outcome attempt(Path directory, String commandLine) {
+    return attempt(directory, commandLine, LIMIT_SECONDS);
+  }
+
+  private static Outcome attempt(Path directory, String commandLine, long limitSeconds) {
     try {
       Path output = Files.createTempFile("shell", ".out");
       try {
@@ -27,13 +31,13 @@ final class Shell {
                 .redirectErrorStream(true)
                 .redirectOutput(output.toFile())
                 .start();
-        boolean ended = p.waitFor(LIMIT_SECONDS, TimeUnit.SECONDS);
+        boolean ended = p.waitFor(limitSeconds, TimeUnit.SECONDS);
         if (!ended) {
           p.destroyForcibly();
         }
         String text = Files.readString(output, StandardCharsets.ISO_8859_1);
         if (!ended) {
-          throw new AssertionError("over " + LIMIT_SECONDS + " s: " + commandLine + "\n" + text);
+          throw new AssertionError("over " + limitSeconds + " s: " + commandLine + "\n" + text);
         }
         return new Outcome(p.exitValue(), text);
       } finally {
@@ -48,7 +52,11 @@ final class Shell {
 
   /** Runs a command line that has to succeed, and returns what it printed. */
   static String run(Path directory, String commandLine) {
-    Outcome o = attempt(directory, commandLine);
+    return run(directory, commandLine, LIMIT_SECONDS);
+  }
+
+  static String run(Path directory, String commandLine, long limitSeconds) {
+    Outcome o = attempt(directory, commandLine, limitSeconds);
     if (o.status() != 0) {
       throw new AssertionError("status " + o.status() + ": " + commandLine + "\n" + o.output());
     }
