@@ -144,7 +144,7 @@ final class Tree {
 
   /** A program can open one volume twice, through different nodes. */
   private boolean isSameVolume(Tree other) {
-    return fs instanceof VolumeFileSystem ours && other.fs instanceof VolumeFileSystem theirs
+    return (fs instanceof VolumeFileSystem ours && other.fs instanceof VolumeFileSystem theirs)
         ? ours.volume().equals(theirs.volume())
         : this == other;
   }
