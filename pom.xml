@@ -492,8 +492,6 @@
             <trimStackTrace>false</trimStackTrace>
             <!-- Against what hangs for ever: a busy machine takes three times as long as another one. -->
             <forkedProcessTimeoutInSeconds>${test.timeout.seconds}</forkedProcessTimeoutInSeconds>
-            <!-- By itself: on a busy machine some wait too long. Maven lists it as a flake. -->
-            <rerunFailingTestsCount>1</rerunFailingTestsCount>
             <excludes>
               <exclude>**/*$*</exclude>
               <!-- They take long, and no module is to wait for them: simulation runs them. -->
