@@ -62,7 +62,10 @@ public final class Protocol {
   /** In which an fsync can leave the file's size to the OSD, and MRCs recover it from there. */
   public static final int SIZE_MARKS = 17;
 
-  public static final int NEWEST = SIZE_MARKS;
+  /** Adds durable sessions, self-healing set members, witnesses and mirrored moves. */
+  public static final int RESILIENCE = 18;
+
+  public static final int NEWEST = RESILIENCE;
 
   private Protocol() {}
 }
