@@ -11,10 +11,12 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Nodes that keep metadata and the directory, four OSDs, and mounts; every one a process. */
 public final class Cluster implements AutoCloseable {
@@ -55,6 +57,7 @@ public final class Cluster implements AutoCloseable {
   private final List<Node> gateways = new ArrayList<>();
   private final List<Path> mounts = new ArrayList<>();
   private final List<String> seeds = new ArrayList<>();
+  private @Nullable SupervisedMount supervisedMount;
   private int nextPort = FIRST_PORT;
 
   private Cluster(
@@ -180,9 +183,22 @@ public final class Cluster implements AutoCloseable {
   public Path mountFromOutside(String volume) throws IOException, InterruptedException {
     Path mount = nextMount();
     String name = "gateway" + mounts.size();
-    // Its death stands for that of its machine.
-    List<String> verb = List.of("mount", volume, mount.toString(), "-Dtroupe.fuse.take-over=false");
-    return mounted(mount, client(name, host(name), layout == Layout.FOR_FAULTS, verb));
+    List<String> verb = List.of("mount", volume, mount.toString());
+    Node process = client(name, host(name), layout == Layout.FOR_FAULTS, verb);
+    supervisedMount = new SupervisedMount(process.host(), mount);
+    return mounted(mount, process);
+  }
+
+  /** The latest mount made by {@link #mountFromOutside}. */
+  public SupervisedMount supervisedMount() {
+    return Objects.requireNonNull(supervisedMount);
+  }
+
+  /** Makes every JVM of the cluster print its threads and heap usage to its log. */
+  public void dumpThreads() throws IOException {
+    for (Network.Host host : hosts.values()) {
+      host.dumpThreads();
+    }
   }
 
   private Path nextMount() throws IOException {

@@ -99,10 +99,28 @@ public final class Network {
       List<String> all =
           new ArrayList<>(
               List.of("nsenter", "--net=/run/netns/" + space, "unshare", "--uts", "sh", "-c"));
-      all.add("echo \"$0\" > /proc/sys/kernel/hostname; exec \"$@\"");
+      // Without a launcher, a mount is taken over by the same command line.
+      all.add("unset TROUPE_LAUNCHER; echo \"$0\" > /proc/sys/kernel/hostname; exec \"$@\"");
       all.add(name);
       all.addAll(command);
       return all;
+    }
+
+    /** Stops all its processes before it kills them, so that none can restart another. */
+    void killAll() throws IOException {
+      forEachProcess("kill -STOP $pid");
+      forEachProcess("kill -KILL $pid");
+    }
+
+    /** Sends SIGQUIT to its JVMs. */
+    void dumpThreads() throws IOException {
+      forEachProcess("grep -q 'Signal Dispatch' /proc/$pid/task/*/comm && kill -QUIT $pid");
+    }
+
+    private void forEachProcess(String command) throws IOException {
+      starter.run(
+          List.of(
+              "sh", "-c", "for pid in $(ip netns pids $0); do " + command + "; done; :", space));
     }
 
     /** Pulls the cable. */

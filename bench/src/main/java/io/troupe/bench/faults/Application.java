@@ -111,6 +111,11 @@ abstract class Application {
     return calls.get();
   }
 
+  /** The time since the last successful call. */
+  double waitedSeconds() {
+    return (System.nanoTime() - succeeded) / 1e9;
+  }
+
   /** How long no call has succeeded at most, since the last question. */
   double longestSeconds() {
     synchronized (figures) {

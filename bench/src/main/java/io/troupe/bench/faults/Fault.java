@@ -9,6 +9,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.EnumSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
@@ -80,6 +81,22 @@ enum Fault {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
       killed(dice.any(cluster.osds()), dice);
+    }
+  },
+  MOUNT("kill -9 of a mount's process") {
+    @Override
+    void happen(Cluster cluster, Dice dice) throws Exception {
+      cluster.supervisedMount().killServer();
+      cluster.supervisedMount().awaitTakeover();
+    }
+  },
+  /** As when a machine that runs both is out of memory. */
+  BOTH("kill -9 of a mount's process and an OSD together") {
+    @Override
+    void happen(Cluster cluster, Dice dice) throws Exception {
+      cluster.supervisedMount().killServer();
+      killed(dice.any(cluster.osds()), dice);
+      cluster.supervisedMount().awaitTakeover();
     }
   },
   FREEZE("an OSD stands still") {
@@ -156,6 +173,7 @@ enum Fault {
   ALL("kill -9 of everything at once") {
     @Override
     void happen(Cluster cluster, Dice dice) throws Exception {
+      cluster.supervisedMount().killAll();
       for (Node node : cluster.all()) {
         node.kill();
       }
@@ -203,6 +221,11 @@ enum Fault {
   /** Whether the processes that mount end, so that calls under way fail. */
   boolean endsMounts() {
     return this == ALL;
+  }
+
+  /** Whether the fault is the {@code kill -9} of one process. */
+  boolean isSingleKill() {
+    return EnumSet.of(KILL, MASTER, DIR, OSD, MOUNT, LOSE, EMPTY, OLD).contains(this);
   }
 
   private static void killed(Node victim, Dice dice) throws Exception {

@@ -9,6 +9,8 @@ import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
@@ -89,7 +91,7 @@ public final class FaultsBench implements Callable<Integer> {
   @Option(
       names = "--quota",
       description =
-          "has the volume keep a quota over four partitions, which writers fill again and again; mounts defer nothing then")
+          "has the volume keep a quota over four partitions, which writers fill again and again")
   private boolean quota;
 
   @Option(names = "--dir", description = "a directory on the disk to use (default: here)")
@@ -200,10 +202,16 @@ public final class FaultsBench implements Callable<Integer> {
       }
       applications.forEach(Application::longestSeconds);
       applications.forEach(a -> a.expectEndOfMount(fault.endsMounts()));
-      fault.happen(cluster, dice);
-      // Programs of others take seconds to show it; one that hangs is found by the comparison.
-      awaitProgress(applications.stream().filter(a -> a.isQuick() || fault.endsMounts()).toList());
-      tell(round, fault, applications, outcomes);
+      Instant begun = Instant.now().truncatedTo(ChronoUnit.SECONDS);
+      List<Application> watched =
+          applications.stream().filter(a -> a.isQuick() && !fault.endsMounts()).toList();
+      try (var _ = new StallWatch(cluster, watched)) {
+        fault.happen(cluster, dice);
+        // Programs of others take seconds to show it; one that hangs is found by the comparison.
+        awaitProgress(
+            applications.stream().filter(a -> a.isQuick() || fault.endsMounts()).toList());
+      }
+      tell(round, begun, fault, applications, outcomes);
       if (round % Math.max(1, compareEvery) == 0 && round < rounds) {
         verify(cluster, applications);
       }
@@ -229,7 +237,7 @@ public final class FaultsBench implements Callable<Integer> {
   }
 
   private static void tell(
-      int round, Fault fault, List<Application> applications, Outcomes outcomes) {
+      int round, Instant begun, Fault fault, List<Application> applications, Outcomes outcomes) {
     double longest = 0;
     int failed = 0;
     int calls = 0;
@@ -245,8 +253,8 @@ public final class FaultsBench implements Callable<Integer> {
     }
     outcomes.add(fault, longest, failed);
     System.out.printf(
-        "%3d %-6s longest pause %5.1f s, %d calls failed, %d succeeded in all%n",
-        round, fault.label(), longest, failed, calls);
+        "%3d %-6s longest pause %5.1f s, %d calls failed, %d succeeded in all, began %s%n",
+        round, fault.label(), longest, failed, calls, begun);
     slow.forEach(s -> System.out.println("    " + s));
     applications.forEach(a -> a.failures().forEach(f -> System.out.println("    " + f)));
   }

@@ -38,6 +38,18 @@ final class Outcomes {
                       pauses.getLast(),
                       fault.description()));
         });
+    List<Double> kills =
+        rounds.entrySet().stream()
+            .filter(kind -> kind.getKey().isSingleKill())
+            .flatMap(kind -> kind.getValue().stream())
+            .map(Round::seconds)
+            .sorted()
+            .toList();
+    if (!kills.isEmpty()) {
+      text.append(
+          "longest pause after a single kill -9: median %.1f s, maximum %.1f s, in %d rounds%n"
+              .formatted(kills.get(kills.size() / 2), kills.getLast(), kills.size()));
+    }
     return text.toString();
   }
 }

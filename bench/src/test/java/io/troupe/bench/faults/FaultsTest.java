@@ -33,7 +33,7 @@ final class FaultsTest {
             "--think=" + TestLength.of(100, 5),
             "--between=" + TestLength.of(3, 6),
             "--away=" + TestLength.of(10, 30),
-            "--kinds=MASTER,DIR,DEAF,OSD",
+            "--kinds=MASTER,DIR,DEAF,OSD,BOTH",
             "--dir=" + dir);
 
     assertThat(exit).isZero();
