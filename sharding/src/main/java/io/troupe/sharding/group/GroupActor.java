@@ -16,6 +16,7 @@ import io.troupe.lsm.group.GroupStore;
 import io.troupe.lsm.group.MemberProgress;
 import io.troupe.lsm.group.Outlet;
 import io.troupe.lsm.group.TransferProgress;
+import io.troupe.lsm.replicated.LogMessage;
 import io.troupe.lsm.replicated.MemberId;
 import io.troupe.lsm.replicated.Membership;
 import java.time.Duration;
@@ -217,6 +218,9 @@ final class GroupActor {
       case GroupCommand.Arrived(MemberId from, MemberId to, GroupMessage message) -> {
         // One that left and came back is another: what the earlier promised binds nobody.
         if (a != null && to.equals(a.self())) {
+          if (message instanceof GroupMessage.OfLog(LogMessage.Append _)) {
+            watch.masterActive();
+          }
           a.member().received(from, message);
         }
       }
@@ -446,13 +450,16 @@ final class GroupActor {
             around.leases(new LeaseNodeActor.Confirm(spec.cell(), known));
           }
         }
-        case MasterLease.Effect.Release(Epoch epoch, Optional<NodeId> successor) ->
-            around.leases(new LeaseNodeActor.Release(spec.cell(), epoch, successor));
+        case MasterLease.Effect.Release(Epoch epoch, Optional<NodeId> successor) -> {
+          around.leases(new LeaseNodeActor.Release(spec.cell(), epoch, successor));
+          watch.leaseReleased(successor);
+        }
         case MasterLease.Effect.Withdraw() -> deafen();
         case MasterLease.Effect.Close(NodeId other, long view) ->
             around.lease(other, new LeaseCommand.Close(spec.cell(), view, closings));
         case MasterLease.Effect.Lead() -> {
           if (a != null) {
+            watch.leaseWon();
             a.member().leaseGained();
           }
         }
@@ -520,13 +527,14 @@ final class GroupActor {
       carryOut(lease.logLeads(epoch, Instant.now()));
       if (!lease.mastership().until().equals(Instant.MIN)) {
         around.serving(lease.mastership());
-        context.getLog().info("group={} epoch={} event=serving", spec.id(), epoch);
+        watch.serving(epoch);
       }
     }
 
     @Override
     public void stoppedServing(long epoch) {
       lease.logFollows();
+      watch.masterActive();
       group.mastership(lease.mastership());
       context.getLog().info("group={} epoch={} event=stopped-serving", spec.id(), epoch);
     }

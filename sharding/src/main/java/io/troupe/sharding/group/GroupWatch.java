@@ -1,13 +1,16 @@
 package io.troupe.sharding.group;
 
+import io.troupe.actors.id.NodeId;
 import io.troupe.lsm.group.GroupId;
 import io.troupe.lsm.group.GroupMember;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 
-/** Tells the log of a group that does not get on, so that people find out why. */
+/** Logs the phases of a group's failover with their durations, and the cause of a stall. */
 final class GroupWatch {
   /** How long something lasts before it is told, and before it is told again. */
   private static final long STALL_NANOS = Duration.ofSeconds(3).toNanos();
@@ -36,10 +39,38 @@ final class GroupWatch {
   private final Stall recovering = new Stall();
   private final Stall waiting = new Stall();
   private long progressed = -1;
+  private long masterHeardAt = System.nanoTime();
+  private long leaseWonAt = masterHeardAt;
 
   GroupWatch(GroupId group, Logger log) {
     this.group = group;
     this.log = log;
+  }
+
+  /** A master was active just now: it has sent entries, or this member has stopped serving. */
+  void masterActive() {
+    masterHeardAt = System.nanoTime();
+  }
+
+  void leaseWon() {
+    leaseWonAt = System.nanoTime();
+    log.info("group={} event=lease-won silence-ms={}", group, millisSince(masterHeardAt));
+  }
+
+  void leaseReleased(Optional<NodeId> successor) {
+    log.info(
+        "group={} event=lease-released successor={}",
+        group,
+        successor.map(NodeId::toString).orElse("any"));
+  }
+
+  void serving(long epoch) {
+    log.info(
+        "group={} epoch={} event=serving recovery-ms={}", group, epoch, millisSince(leaseWonAt));
+  }
+
+  private static long millisSince(long nanos) {
+    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - nanos);
   }
 
   /** To be called again and again. */
