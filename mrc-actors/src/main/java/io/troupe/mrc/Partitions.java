@@ -2,13 +2,11 @@ package io.troupe.mrc;
 
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.VolumeRecord;
-import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.pekko.LsmStores;
-import io.troupe.mrc.file.FileEntity;
 import io.troupe.mrc.namespace.Namespace;
 import io.troupe.mrc.volume.StoreRecords;
 import io.troupe.mrc.volume.VolumeEntity;
@@ -74,8 +72,6 @@ record Partitions(NodeId self, Entities entities, PartitionGroups joined, LsmSto
   @Override
   public void joined(PartitionId partition, Group group) {
     joined.put(partition, group);
-    // The shards are placed while whoever places them is there; later they stay where they are.
-    entities.tell(self, new FileId(partition.volume(), FileId.ROOT_INODE), new FileEntity.Stop());
   }
 
   /**

@@ -229,14 +229,24 @@ public final class Entities {
             .withActiveEntityLimit(hosting.maxActive())
             .withIdleEntityPassivation(
                 system.settings().config().getDuration("troupe.node.passivate-after"));
+    String placeholder = EntityIds.placeholder(registry.self());
     Entity<M, ShardingEnvelope<M>> entity =
-        entity(system, hosting.type(), hosting.factory())
+        entity(
+                system,
+                hosting.type(),
+                context ->
+                    context.getEntityId().equals(placeholder)
+                        ? Behaviors.<M>receiveMessage(any -> Behaviors.stopped())
+                        : hosting.factory().apply(context))
             .withStopMessage(hosting.stopMessage())
             .withSettings(ClusterShardingSettings.create(system).withPassivationStrategy(bounded));
     if (!hosting.dispatcher().isEmpty()) {
       entity = entity.withEntityProps(DispatcherSelector.fromConfig(hosting.dispatcher()));
     }
     regions.put(hosting.type(), ClusterSharding.get(system).init(entity));
+    // Pekko places a shard at its first message. That message may otherwise come during a failover,
+    // and wait until the failed node is evicted and the shard coordinator has moved.
+    send(hosting.type(), placeholder, hosting.stopMessage());
   }
 
   private <M> void proxy(ActorSystem<?> system, EntityTypeKey<M> type) {

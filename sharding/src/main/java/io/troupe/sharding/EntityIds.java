@@ -37,6 +37,11 @@ public final class EntityIds {
     return at(node, DIRECTORY);
   }
 
+  /** Names no entity. A message to this id only makes the coordinator place the node's shard. */
+  static String placeholder(NodeId node) {
+    return at(node, "placeholder");
+  }
+
   /** One node's Volume of a partition. */
   public static String volume(PartitionId partition, NodeId node) {
     return at(node, partition);

@@ -89,7 +89,7 @@ final class ClusterOfNodesTest {
     TestNode oldest = node(2, Set.of(Role.OSD), head.address());
     eventually("the head has heard of all shards so far", () -> isServedByRegion(head, 2));
     TestNode other = node(3, Set.of(Role.OSD), head.address());
-    eventually("its own Replica is served", () -> other.hasAnswerOf(3));
+    eventually("its shard is placed before any request", () -> other.hosts(EntityTypes.REPLICA));
 
     oldest.crash();
 

@@ -104,7 +104,8 @@ final class GroupsOfNodesTest {
               .get(TestNode.LIMIT.toSeconds(), TimeUnit.SECONDS));
     }
     // Who places them may be the node that dies, and is never taken out here.
-    eventually("a place for the leases", () -> nodes.stream().allMatch(TestNode::hostsLeases));
+    eventually(
+        "a place for the leases", () -> nodes.stream().allMatch(n -> n.hosts(EntityTypes.LEASE)));
   }
 
   private static TestNode started(int i) throws InterruptedException {

@@ -41,6 +41,7 @@ import org.apache.pekko.cluster.Member;
 import org.apache.pekko.cluster.sharding.ShardRegion;
 import org.apache.pekko.cluster.sharding.typed.GetShardRegionState;
 import org.apache.pekko.cluster.sharding.typed.javadsl.ClusterSharding;
+import org.apache.pekko.cluster.sharding.typed.javadsl.EntityTypeKey;
 
 /**
  * A node in this JVM, with the configuration that ships and shorter times. Its Replicas describe
@@ -181,12 +182,12 @@ final class TestNode implements AutoCloseable {
     return answer.thenApply(r -> r.orThrow().truncateEpoch());
   }
 
-  /** Whether the shard of its Lease entities has been placed. */
-  boolean hostsLeases() {
+  /** Whether this node's shard of the type has been placed. */
+  boolean hosts(EntityTypeKey<?> type) {
     CompletionStage<ShardRegion.CurrentShardRegionState> state =
         AskPattern.ask(
             ClusterSharding.get(system).shardState(),
-            r -> new GetShardRegionState(EntityTypes.LEASE, r),
+            r -> new GetShardRegionState(type, r),
             LIMIT,
             system.scheduler());
     return !state.toCompletableFuture().join().getShards().isEmpty();
