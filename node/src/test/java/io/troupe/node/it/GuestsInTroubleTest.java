@@ -27,7 +27,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -145,21 +144,12 @@ final class GuestsInTroubleTest {
   @Test
   @Requires(Prerequisite.FAKETIME)
   void anOsdWhoseClockIsAnHourOffServesNoGuest() throws IOException {
-    Optional<Path> faketime =
-        Stream.of("x86_64", "aarch64")
-            .map(cpu -> Path.of("/usr/lib/" + cpu + "-linux-gnu/faketime/libfaketimeMT.so.1"))
-            .filter(Files::exists)
-            .findAny();
     try (Teams teams = new Teams(dir)) {
       Path key = teams.key("team", "--volume home:/a");
       teams.osd.terminate();
       try (TroupeProcess late =
               TroupeProcess.startWith(
-                  List.of(
-                      "LD_PRELOAD=" + faketime.get(),
-                      "FAKETIME=+1h",
-                      "DONT_FAKE_MONOTONIC=1",
-                      "FAKETIME_FORCE_MONOTONIC_FIX=0"),
+                  TroupeProcess.clockOffset("+1h"),
                   "is running",
                   List.of(
                       "node",

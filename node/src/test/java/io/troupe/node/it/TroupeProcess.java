@@ -93,6 +93,15 @@ final class TroupeProcess implements AutoCloseable {
     return run(readyMark, command);
   }
 
+  /** The environment that shifts the wall clock of a process by libfaketime, as in {@code +1h}. */
+  static List<String> clockOffset(String offset) {
+    return List.of(
+        "LD_PRELOAD=/usr/$LIB/faketime/libfaketimeMT.so.1", // the dynamic linker expands $LIB
+        "FAKETIME=" + offset,
+        "DONT_FAKE_MONOTONIC=1",
+        "FAKETIME_FORCE_MONOTONIC_FIX=0");
+  }
+
   private static List<String> command(List<String> args) {
     return JAR.isEmpty()
         ? command(List.of(), System.getProperty("java.class.path"), args)
