@@ -88,7 +88,38 @@ public record DirectoryView(
   public long completeReplicas(PartitionRecord group, Optional<PartitionStatus> status) {
     return status.isEmpty()
         ? group.members().stream().filter(this::isOnline).count()
-        : status.get().members().stream().filter(m -> m.isWhole() && isOnline(m.node())).count();
+        : status.get().members().stream()
+            .filter(m -> m.isCompleteReplica() && isOnline(m.node()))
+            .count();
+  }
+
+  /** The same for a replica set, whose witnesses do not count. */
+  public long completeReplicas(OsdSet set, Optional<PartitionStatus> status) {
+    return status.isPresent()
+        ? completeReplicas(set.keepers(), status)
+        : set.keepers().members().stream()
+            .filter(n -> isOnline(n) && !set.witnesses().contains(n))
+            .count();
+  }
+
+  /** Whether a set needs a witness, and has none that votes and is online. */
+  public boolean lacksWitness(OsdSet set) {
+    return !set.begins()
+        && set.needsWitness()
+        && set.witnesses().stream()
+            .noneMatch(n -> isOnline(n) && set.keepers().members().contains(n));
+  }
+
+  /**
+   * Whether a set may give up the blocks that only this OSD has. One of two replicas can hold the
+   * only copy of acknowledged writes, so there a long absence is not enough: it must be
+   * decommissioned.
+   */
+  public boolean isLost(int set, NodeId osd) {
+    boolean mayHoldOnlyCopy = set(set).filter(OsdSet::needsWitness).isPresent();
+    return service(osd)
+        .map(s -> s.gone() && !s.online() && (!mayHoldOnlyCopy || s.record().isGivenUp()))
+        .orElse(true);
   }
 
   /** One that is being removed only where there is no other: its name may have been used again. */

@@ -1,9 +1,13 @@
 package io.troupe.actors.directory;
 
+import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.serialization.Added;
+import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * Several OSDs that keep the same content: to files one OSD, which the death of a node does not
@@ -13,12 +17,24 @@ import io.troupe.actors.serialization.Added;
  * @param keepers who keeps it, with a log of their own
  * @param begins the directory has added it by itself, and nobody serves it yet: new files go to the
  *     others. Who does not know this uses it some seconds early, and its clients wait for as long
+ * @param witnesses those of the keepers that vote and store the index, but no blocks. A witness can
+ *     be promoted to a replica; a replica has to leave the set before it can become a witness
  */
-public record OsdSet(int number, PartitionRecord keepers, @Added boolean begins) {
+public record OsdSet(
+    int number, PartitionRecord keepers, @Added boolean begins, @Added List<NodeId> witnesses) {
   private static final int PART_HEALING = 4;
 
   /** Of no volume that there is. */
   private static final VolumeId SETS = new VolumeId(OsdId.ofSet(0).uuid());
+
+  public OsdSet {
+    witnesses = witnesses.stream().filter(keepers.keepers()::contains).toList();
+  }
+
+  /** A set without a witness. */
+  public OsdSet(int number, PartitionRecord keepers, boolean begins) {
+    this(number, keepers, begins, List.of());
+  }
 
   /** One that may get files. */
   public OsdSet(int number, PartitionRecord keepers) {
@@ -50,10 +66,44 @@ public record OsdSet(int number, PartitionRecord keepers, @Added boolean begins)
   }
 
   public OsdSet keptBy(PartitionRecord others) {
-    return new OsdSet(number, others, begins);
+    return new OsdSet(number, others, begins, witnesses);
   }
 
   public OsdSet beginning(boolean now) {
-    return new OsdSet(number, keepers, now);
+    return new OsdSet(number, keepers, now, witnesses);
+  }
+
+  /** The wanted members that store blocks. */
+  public List<NodeId> replicas() {
+    return witnesses.isEmpty()
+        ? keepers.wanted()
+        : keepers.wanted().stream().filter(n -> !witnesses.contains(n)).toList();
+  }
+
+  /** Whether a node has the set's blocks, or is to get them. */
+  public boolean storesBlocks(NodeId node) {
+    return keepers.keepers().contains(node) && !witnesses.contains(node);
+  }
+
+  /** The wanted member that stores no blocks. */
+  public Optional<NodeId> witness() {
+    return witnesses.stream().filter(keepers.wanted()::contains).findFirst();
+  }
+
+  /** Whether the replicas need a third vote to survive the loss of one of them. */
+  public boolean needsWitness() {
+    return replicas().size() == 2;
+  }
+
+  /** This set with other wanted members. A witness among {@code replicas} is promoted. */
+  public OsdSet wanting(List<NodeId> replicas, Optional<NodeId> witness) {
+    return new OsdSet(
+        number,
+        keepers.wanting(Stream.concat(replicas.stream(), witness.stream()).distinct().toList()),
+        begins,
+        Stream.concat(witnesses.stream(), witness.stream())
+            .distinct()
+            .filter(n -> !replicas.contains(n))
+            .toList());
   }
 }

@@ -31,7 +31,7 @@ public final class Candidates {
   /** Whether what lies there has so many copies, and may stay there. */
   public static boolean has(DirectoryView view, OsdId osd, int replicas) {
     return osd.isSet()
-        ? view.set(osd.set()).filter(s -> s.keepers().wanted().size() == replicas).isPresent()
+        ? view.set(osd.set()).filter(s -> s.replicas().size() == replicas).isPresent()
         : replicas == 1 && view.service(osd.node()).filter(ServiceStatus::drains).isEmpty();
   }
 
@@ -48,10 +48,12 @@ public final class Candidates {
               .filter(ServiceStatus::online)
               .toList();
       if (!set.begins()
-          && set.keepers().wanted().size() == replicas
+          && set.replicas().size() == replicas
           && 2 * online.size() > set.keepers().members().size()) {
-        long free = online.stream().mapToLong(s -> s.record().freeBytes()).min().orElse(0);
-        int load = online.stream().mapToInt(s -> s.record().loadMibPerSecond()).max().orElse(0);
+        List<ServiceStatus> storing =
+            online.stream().filter(s -> !set.witnesses().contains(s.record().node())).toList();
+        long free = storing.stream().mapToLong(s -> s.record().freeBytes()).min().orElse(0);
+        int load = storing.stream().mapToInt(s -> s.record().loadMibPerSecond()).max().orElse(0);
         candidates.add(new Candidate(set.osd(), free, load));
       }
     }

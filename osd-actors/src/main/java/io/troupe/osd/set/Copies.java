@@ -13,10 +13,11 @@ import java.util.concurrent.CompletionStage;
  */
 public interface Copies {
   /**
-   * Another member.
+   * Another member that stores blocks.
    *
    * @param counts whether it is one of those of whom a majority has to have everything; who is
-   *     about to leave is not
+   *     about to leave is not, nor is a {@linkplain FailedReplicas failed replica} of a set with a
+   *     witness
    * @param isThere whether it can be reached, as far as is known
    * @param isWanted whether it is to stay
    * @param isGone whether another one gets its place since it is lost: nobody waits for it

@@ -20,7 +20,7 @@ final class ListedSets {
         .map(
             s ->
                 new Memberships.Listed(
-                    OsdSet.log(s.number()), s.keepers(), s.number() > newestAtStart))
+                    OsdSet.log(s.number()), s.keepers(), s.number() > newestAtStart, s.witnesses()))
         .toList();
   }
 }

@@ -55,6 +55,7 @@ final class StreamCopies implements Copies {
   private final Entities entities;
   private final ObjectStreamClient streams;
   private final Map<NodeId, Long> restsUntil = new ConcurrentHashMap<>();
+  private final FailedReplicas failures = new FailedReplicas();
 
   StreamCopies(
       int set, Group group, Registry registry, Entities entities, ObjectStreamClient streams) {
@@ -69,25 +70,28 @@ final class StreamCopies implements Copies {
   public List<Member> members() {
     DirectoryView view = registry.view();
     List<MemberStatus> known = group.status().members();
+    List<NodeId> witnesses = group.witnesses();
     if (known.isEmpty()) {
       // A master that has just begun, or an epoch: until it is known who votes no sync ends.
       return view.set(set).map(s -> s.keepers().keepers()).orElse(SOMEBODY).stream()
-          .filter(n -> !n.equals(registry.self()))
+          .filter(n -> !n.equals(registry.self()) && !witnesses.contains(n))
           .map(n -> new Member(n, true, false, true, false))
           .toList();
     }
     List<NodeId> wanted = view.set(set).map(s -> s.keepers().wanted()).orElse(List.of());
     return known.stream()
-        .filter(m -> !m.node().equals(registry.self()))
+        .filter(m -> !m.node().equals(registry.self()) && !witnesses.contains(m.node()))
         .map(
             m -> {
               boolean isWanted = wanted.isEmpty() || wanted.contains(m.node());
+              boolean isSkipped =
+                  !witnesses.isEmpty() && failures.hasFailed(m.node(), view, System.nanoTime());
               return new Member(
                   m.node(),
-                  m.votes() && !group.isLeaving(m.node()),
+                  m.votes() && !group.isLeaving(m.node()) && !isSkipped,
                   isThere(view, m.node()),
                   isWanted,
-                  !isWanted && isGone(view, m.node()));
+                  !isWanted && view.isLost(set, m.node()));
             })
         .toList();
   }
@@ -97,11 +101,6 @@ final class StreamCopies implements Copies {
   public int view() {
     GroupStatus now = group.status();
     return now.members().isEmpty() ? UNKNOWN : now.view();
-  }
-
-  /** Only the directory can tell: who does not answer for a moment may have what others lack. */
-  private static boolean isGone(DirectoryView view, NodeId node) {
-    return view.service(node).map(s -> s.gone() && !s.online()).orElse(true);
   }
 
   private boolean isThere(DirectoryView view, NodeId node) {
@@ -125,7 +124,23 @@ final class StreamCopies implements Copies {
 
   @Override
   public CompletionStage<Long> write(NodeId member, int segment, long offset, MemorySegment bytes) {
-    return transfer(ObjectRequest.Kind.WRITE, member, segment, offset, bytes);
+    return tracked(member, transfer(ObjectRequest.Kind.WRITE, member, segment, offset, bytes));
+  }
+
+  /** Records the outcome of a write or sync, if the set can continue without the member. */
+  private CompletionStage<Long> tracked(NodeId member, CompletionStage<Long> request) {
+    if (group.witnesses().isEmpty()) {
+      return request;
+    }
+    return request.whenComplete(
+        (incarnation, failure) -> {
+          if (failure == null) {
+            failures.stored(member);
+          } else {
+            Errno cause = failure.getCause() instanceof FsException e ? e.errno() : Errno.ETIMEDOUT;
+            failures.notStored(member, cause, System.nanoTime());
+          }
+        });
   }
 
   @Override
@@ -179,13 +194,16 @@ final class StreamCopies implements Copies {
     if (result instanceof Result.Failed<T>(Errno errno, String detail)
         && errno == Errno.ETIMEDOUT) {
       restsUntil.put(member, System.nanoTime() + REST_NANOS);
+      failures.timedOut(member);
+    } else {
+      failures.answered(member);
     }
     return result.orThrow();
   }
 
   @Override
   public CompletionStage<Long> sync(NodeId member, int segment) {
-    return synced(member, segment, SYNC_LIMIT).thenApply(Synced::incarnation);
+    return tracked(member, synced(member, segment, SYNC_LIMIT).thenApply(Synced::incarnation));
   }
 
   @Override

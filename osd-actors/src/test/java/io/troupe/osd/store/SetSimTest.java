@@ -88,9 +88,16 @@ class SetSimTest {
   }
 
   @Test
+  void twoReplicasWithAWitnessLoseNothingWhileTheyTakeTurns() {
+    Seeds.each(SEEDS, seed -> new Run(seed, Mutant.NONE, true).go());
+
+    assertThat(Seeds.anyFails(41, 300, seed -> new Run(seed, Mutant.ABSENT_IS_LOST).go())).isTrue();
+  }
+
+  @Test
   void missesARuleThatIsLeftOut() {
     for (Mutant m : Mutant.values()) {
-      if (m != Mutant.NONE) {
+      if (m != Mutant.NONE && m != Mutant.ABSENT_IS_LOST) {
         long first = m == Mutant.VOTES_TOO_EARLY ? 98 : 1; // saves a long search
         assertThat(Seeds.anyFails(first, 1_000, seed -> new Run(seed, m).go()))
             .as(m.name())
@@ -102,6 +109,8 @@ class SetSimTest {
   /** What does not hold in a run that has to fail. */
   private enum Mutant {
     NONE,
+    /** One of two replicas is given up although it was not decommissioned. */
+    ABSENT_IS_LOST,
     /** Members say that they have synced, and have not. */
     COPIES_NOT_SYNCED,
     /** A member that was started anew passes for the one before. */
@@ -185,7 +194,18 @@ class SetSimTest {
     /** What each block may hold, the newest last; the first is what was synced. */
     private final List<List<byte[]>> blocks = new ArrayList<>();
 
+    /** Two replicas, either of which syncs alone while the other is away. */
+    private final boolean hasWitness;
+
     Run(long seed, Mutant mutant) throws IOException, StoreFailure {
+      this(seed, mutant, mutant == Mutant.ABSENT_IS_LOST);
+    }
+
+    Run(long seed, Mutant mutant, boolean hasWitness) throws IOException, StoreFailure {
+      this.hasWitness = hasWitness;
+      if (hasWitness) {
+        voters.removeLast();
+      }
       this.random = new Random(seed);
       this.readers = new Random(~seed);
       this.mutant = mutant;
@@ -357,7 +377,7 @@ class SetSimTest {
         refill();
       } else if (dice < 84) {
         away = away >= 0 ? -1 : other();
-        isGone = random.nextInt(4) == 0;
+        isGone = hasWitness ? mutant == Mutant.ABSENT_IS_LOST : random.nextInt(4) == 0;
       } else if (dice < 88) {
         restart(other());
       } else if (dice < 89) {
@@ -415,7 +435,7 @@ class SetSimTest {
      */
     private void exchange() throws IOException {
       if (learner < 0 && leaving < 0) {
-        learner = 6 - voters.stream().mapToInt(i -> i).sum();
+        learner = (hasWitness ? 3 : 6) - voters.stream().mapToInt(i -> i).sum();
         joined[learner]++;
         loseDisk(learner);
         leaving = other();
@@ -424,7 +444,7 @@ class SetSimTest {
         learner = -1;
       } else if (learner < 0
           && leaving != master
-          && leaving != away
+          && (leaving != away || hasWitness)
           && voters.stream().allMatch(i -> i == leaving || isReady(i))) {
         voters.remove((Integer) leaving);
         loseDisk(leaving);
@@ -505,13 +525,36 @@ class SetSimTest {
       }
     }
 
+    /** The master leaves, and a replica that may have missed its syncs takes over. */
+    private void failOverToStaleReplica() throws IOException, StoreFailure {
+      for (int f = 0; f < FILES; f++) {
+        sync(f);
+      }
+      int next = other();
+      away = master;
+      restart(master);
+      records = records.afterKill(random);
+      late.clear();
+      serve(next);
+      for (int f = 0; f < FILES; f++) {
+        readAny(f);
+      }
+      for (int i = random.nextInt(8); i > 0; i--) {
+        exchange(); // must not remove the only replica of a block
+      }
+    }
+
     private void failOver() throws IOException, StoreFailure {
+      if (hasWitness && (away >= 0 || random.nextBoolean())) {
+        failOverToStaleReplica();
+        return;
+      }
       int before = master;
       int next = other();
       while (next == away) {
         next = other();
       }
-      if (away < 0) {
+      if (away < 0 && !hasWitness) {
         away = random.nextBoolean() ? before : -1;
       }
       restart(before);
@@ -789,7 +832,7 @@ class SetSimTest {
         List<Member> members = new ArrayList<>();
         for (int i : voters) {
           if (i != master) {
-            members.add(member(i, true));
+            members.add(member(i, !hasWitness || i != away));
           }
         }
         if (learner >= 0 && (refilling || random.nextInt(8) > 0)) { // it is passed over at times

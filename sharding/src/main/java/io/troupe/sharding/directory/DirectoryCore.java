@@ -3,7 +3,6 @@ package io.troupe.sharding.directory;
 import io.troupe.actors.directory.DirectoryNews;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.OsdSet;
-import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
@@ -19,8 +18,6 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -77,6 +74,7 @@ final class DirectoryCore {
 
   private Instant nextMove = Instant.MIN;
   private final ViewHistory history = new ViewHistory();
+  private final WitnessPlan witnesses = new WitnessPlan();
 
   /** What heartbeats said last; not durable. */
   private final Map<NodeId, Heard> heard = new HashMap<>();
@@ -207,6 +205,11 @@ final class DirectoryCore {
     if (!healed.isEmpty()) {
       return Optional.of(state.with(healed));
     }
+    List<OsdSet> witnessed =
+        witnesses.changes(state, staying(state, now), node -> isGone(state, node, now), now);
+    if (!witnessed.isEmpty()) {
+      return Optional.of(state.with(witnessed));
+    }
     if (now.isBefore(nextMove) || !SetPlan.isAtRest(state.sets(), online)) {
       return Optional.empty();
     }
@@ -240,7 +243,7 @@ final class DirectoryCore {
         && !steady.stream().allMatch(s -> isThereFor(s, WAITS_FOR_MORE, now))) {
       return Optional.empty();
     }
-    List<OsdSet> more = SetPlan.grown(state.sets(), steady);
+    List<OsdSet> more = WitnessPlan.forNew(state, SetPlan.grown(state.sets(), steady), steady);
     return more.isEmpty()
         ? Optional.empty()
         : Optional.of(state.with(more)).filter(s -> !isFull(s) && haveSpread(state, bytes, now));
@@ -475,7 +478,7 @@ final class DirectoryCore {
           "width %d needs as many OSDs, online are %d of %d".formatted(width, online, registered));
     }
     Result<VolumeRecord> planned =
-        partitions(state, metadataReplicas, partitions, now)
+        PartitionPlan.partitions(state, metadataReplicas, partitions, heard(state, Role.MRC, now))
             .map(parts -> new VolumeRecord(id, name, policy, parts, VolumeRecord.State.CREATING));
     return planned instanceof Result.Ok<VolumeRecord>(VolumeRecord volume)
             && isFull(state.with(volume))
@@ -510,7 +513,8 @@ final class DirectoryCore {
           "%d replicas need as many OSDs, online are %d of %d"
               .formatted(replicas, online.size(), registered));
     }
-    return Result.ok(SetPlan.missing(state.sets(), replicas, online, width));
+    return Result.ok(
+        WitnessPlan.forNew(state, SetPlan.missing(state.sets(), replicas, online, width), online));
   }
 
   private boolean isFull(DirectoryState state) {
@@ -520,54 +524,6 @@ final class DirectoryCore {
   /** Whether it can be kept on one node only. */
   static boolean isTooLargeForSeveral(DirectoryState state) {
     return state.sizeBytes() > MAX_BYTES;
-  }
-
-  /** Each goes to the MRCs that have the fewest, so that all have about as many to serve. */
-  private Result<List<PartitionRecord>> partitions(
-      DirectoryState state, int metadataReplicas, int count, Instant now) {
-    if (count < 1 || count > MAX_PARTITIONS) {
-      return Result.failed(
-          Errno.EINVAL, "partitions must be 1 to " + MAX_PARTITIONS + ", not " + count);
-    }
-    Map<NodeId, Integer> load = new HashMap<>();
-    state.volumes().stream()
-        .flatMap(v -> v.partitions().stream())
-        .forEach(p -> p.members().forEach(n -> load.merge(n, 1, Integer::sum)));
-    List<PartitionRecord> planned = new ArrayList<>();
-    for (int i = 0; i < count; i++) {
-      Result<List<NodeId>> members = members(state, load, metadataReplicas, now);
-      if (!(members instanceof Result.Ok<List<NodeId>>(List<NodeId> nodes))) {
-        return ((Result.Failed<List<NodeId>>) members).as();
-      }
-      nodes.forEach(n -> load.merge(n, 1, Integer::sum));
-      planned.add(PartitionRecord.first(nodes));
-    }
-    return Result.ok(planned);
-  }
-
-  /** The MRCs that have the fewest partitions, the one with the fewest first. */
-  private Result<List<NodeId>> members(
-      DirectoryState state, Map<NodeId, Integer> load, int metadataReplicas, Instant now) {
-    if (metadataReplicas < 1 || metadataReplicas > MAX_METADATA_REPLICAS) {
-      return Result.failed(
-          Errno.EINVAL,
-          "metadata replicas must be 1 to " + MAX_METADATA_REPLICAS + ", not " + metadataReplicas);
-    }
-    List<NodeId> members =
-        heard(state, Role.MRC, now).stream()
-            .sorted(
-                Comparator.comparingInt((NodeId n) -> load.getOrDefault(n, 0))
-                    .thenComparing(NodeId::toString))
-            .limit(metadataReplicas)
-            .toList();
-    if (members.size() < metadataReplicas) {
-      long registered = state.services().stream().filter(s -> s.has(Role.MRC)).count();
-      return Result.failed(
-          registered < metadataReplicas && registered > 0 ? Errno.EINVAL : Errno.EAGAIN,
-          "%d metadata replicas need as many MRCs, online are %d of %d"
-              .formatted(metadataReplicas, members.size(), registered));
-    }
-    return Result.ok(members);
   }
 
   /** Who is online by a word of its own: what is inherited may be the node that has just gone. */

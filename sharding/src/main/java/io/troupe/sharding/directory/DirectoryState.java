@@ -48,7 +48,7 @@ public record DirectoryState(
   /** Of one, without its texts. */
   private static final int SERVICE = 100;
 
-  private static final int VOLUME = 100;
+  private static final int VOLUME = 110;
   private static final int PARTITION = 20;
   private static final int MEMBER = 30;
 
@@ -88,7 +88,7 @@ public record DirectoryState(
     }
     size += (long) MEMBER * draining.size();
     for (OsdSet s : sets) {
-      size += bytes(s.keepers());
+      size += bytes(s.keepers()) + (long) MEMBER * s.witnesses().size();
     }
     return size;
   }

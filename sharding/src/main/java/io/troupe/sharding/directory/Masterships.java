@@ -188,7 +188,7 @@ final class Masterships {
       long mine = counts.getOrDefault(p.master(), 0L);
       Optional<NodeId> fewest =
           p.members().stream()
-              .filter(MemberStatus::isWhole)
+              .filter(MemberStatus::isCompleteReplica)
               .map(MemberStatus::node)
               .filter(online)
               .filter(n -> !hasLeft(p.partition(), n))

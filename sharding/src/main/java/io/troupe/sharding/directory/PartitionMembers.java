@@ -193,7 +193,7 @@ final class PartitionMembers {
   private static DirectoryState begun(DirectoryState state, int number, PartitionStatus p) {
     return state.sets().stream()
         .filter(s -> s.number() == number && s.begins())
-        .filter(s -> p.members().stream().anyMatch(MemberStatus::isWhole))
+        .filter(s -> p.members().stream().anyMatch(MemberStatus::isCompleteReplica))
         .findFirst()
         .map(s -> state.with(List.of(s.beginning(false))))
         .orElse(state);

@@ -40,7 +40,7 @@ final class SetPlan {
    */
   static List<OsdSet> missing(
       List<OsdSet> known, int members, List<ServiceRecord> online, int least) {
-    long there = known.stream().filter(s -> s.keepers().wanted().size() == members).count();
+    long there = known.stream().filter(s -> s.replicas().size() == members).count();
     int wanted = Math.max(least, Math.min(MOST, online.size()));
     int number = known.stream().mapToInt(OsdSet::number).max().orElse(0);
     Map<NodeId, Integer> load = load(known);
@@ -62,7 +62,7 @@ final class SetPlan {
   static List<OsdSet> grown(List<OsdSet> known, List<ServiceRecord> staying) {
     List<OsdSet> all = new ArrayList<>(known);
     known.stream()
-        .mapToInt(s -> s.keepers().wanted().size())
+        .mapToInt(s -> s.replicas().size())
         .distinct()
         .filter(members -> members <= staying.size())
         .forEach(members -> all.addAll(missing(all, members, staying, 0)));
@@ -130,7 +130,7 @@ final class SetPlan {
    */
   private static Optional<NodeId> lost(
       OsdSet set, Predicate<NodeId> gone, Predicate<NodeId> inVain) {
-    List<NodeId> wanted = set.keepers().wanted();
+    List<NodeId> wanted = set.replicas();
     return wanted.stream()
         .filter(gone)
         .findFirst()
@@ -141,7 +141,7 @@ final class SetPlan {
                     .findFirst());
   }
 
-  private static boolean isFull(ServiceRecord s) {
+  static boolean isFull(ServiceRecord s) {
     return s.freeBytes() <= s.capacityBytes() / PART_FULL;
   }
 
@@ -163,7 +163,13 @@ final class SetPlan {
   }
 
   private static boolean isComing(OsdSet set, NodeId taker) {
-    return set.keepers().wanted().contains(taker) && !set.keepers().members().contains(taker);
+    List<NodeId> members = set.keepers().members();
+    // A promoted witness is a member before it has the blocks.
+    boolean mayBePromoted =
+        set.needsWitness()
+            && members.containsAll(set.replicas())
+            && !set.keepers().wanted().containsAll(members);
+    return set.replicas().contains(taker) && (mayBePromoted || !members.contains(taker));
   }
 
   /**
@@ -174,6 +180,7 @@ final class SetPlan {
       ServiceRecord taker, OsdSet set, List<ServiceRecord> online, Map<NodeId, Integer> load) {
     long bytes =
         records(online, set.keepers().members()).stream()
+            .filter(s -> !set.witnesses().contains(s.node()))
             .mapToLong(
                 s ->
                     (s.capacityBytes() - s.freeBytes())
@@ -211,41 +218,47 @@ final class SetPlan {
       List<ServiceRecord> takers,
       Predicate<NodeId> gone,
       Map<NodeId, Integer> load) {
-    List<NodeId> wanted = new ArrayList<>(set.keepers().wanted());
+    List<NodeId> wanted = new ArrayList<>(set.replicas());
     wanted.remove(lost);
     List<ServiceRecord> left =
-        takers.stream()
-            .filter(s -> !set.keepers().keepers().contains(s.node()) && !gone.test(s.node()))
-            .toList();
+        takers.stream().filter(s -> !set.storesBlocks(s.node()) && !gone.test(s.node())).toList();
     if (left.isEmpty()) {
       return Optional.empty();
     }
-    NodeId next = best(left, records(online, wanted), load).node();
+    NodeId next =
+        best(left, records(online, wanted), records(online, set.witnesses()), load).node();
     load.merge(next, 1, Integer::sum);
     wanted.add(next);
-    return Optional.of(set.keptBy(set.keepers().wanting(wanted)));
+    return Optional.of(set.wanting(wanted, set.witness()));
   }
 
   private static Map<NodeId, Integer> load(List<OsdSet> known) {
     Map<NodeId, Integer> load = new HashMap<>();
-    known.forEach(s -> s.keepers().wanted().forEach(n -> load.merge(n, 1, Integer::sum)));
+    known.forEach(s -> s.replicas().forEach(n -> load.merge(n, 1, Integer::sum)));
     return load;
   }
 
-  private static List<ServiceRecord> records(List<ServiceRecord> all, List<NodeId> nodes) {
+  static List<ServiceRecord> records(List<ServiceRecord> all, List<NodeId> nodes) {
     return all.stream().filter(s -> nodes.contains(s.node())).toList();
   }
 
   /**
-   * One with room, on a host and in a zone that have the fewest of the set, and with least to do.
+   * One with room, on a host and in a zone that have the fewest of the set, and with least to do. A
+   * witness is promoted only if no other OSD is placed as well, because the set then needs a new
+   * one.
    */
   private static ServiceRecord best(
-      List<ServiceRecord> candidates, List<ServiceRecord> others, Map<NodeId, Integer> load) {
+      List<ServiceRecord> candidates,
+      List<ServiceRecord> others,
+      List<ServiceRecord> witnesses,
+      Map<NodeId, Integer> load) {
     return candidates.stream()
         .min(
             Comparator.comparing((ServiceRecord s) -> !s.hasRoom())
                 .thenComparing(s -> others.stream().filter(o -> onOneHost(o, s)).count())
                 .thenComparing(s -> others.stream().filter(o -> inOneZone(o, s)).count())
+                .thenComparing(s -> witnesses.contains(s))
+                .thenComparing(s -> Crowding.of(witnesses, s))
                 .thenComparing(s -> cost(s, load.getOrDefault(s.node(), 0) + 1))
                 .thenComparing(s -> s.node().toString()))
         .orElseThrow();
@@ -256,7 +269,7 @@ final class SetPlan {
     List<ServiceRecord> left = new ArrayList<>(online);
     List<ServiceRecord> chosen = new ArrayList<>();
     while (chosen.size() < members) {
-      ServiceRecord next = best(left, chosen, load);
+      ServiceRecord next = best(left, chosen, List.of(), load);
       left.remove(next);
       chosen.add(next);
     }
@@ -287,6 +300,10 @@ final class SetPlan {
    * @param zones pairs in one zone
    */
   record Crowding(long hosts, long zones) implements Comparable<Crowding> {
+    static Crowding of(List<ServiceRecord> members, ServiceRecord added) {
+      return of(Stream.concat(members.stream(), Stream.of(added)).toList());
+    }
+
     static Crowding of(List<ServiceRecord> members) {
       long hosts = 0;
       long zones = 0;
@@ -356,18 +373,18 @@ final class SetPlan {
       }
       List<ServiceRecord> withRoom =
           takers.stream().filter(t -> fits(t, set, known.stream(), bytes)).toList();
-      for (ServiceRecord from : there) {
+      for (ServiceRecord from : records(there, set.replicas())) {
         boolean leaves = drains.test(from.node());
         if (leaves || balances) {
           best = better(best, bestMove(set, there, from, withRoom, load, leaves), drains);
         }
       }
     }
-    return best.map(m -> m.set().keptBy(m.set().keepers().wanting(exchanged(m))));
+    return best.map(m -> m.set().wanting(exchanged(m), m.set().witness()));
   }
 
   private static List<NodeId> exchanged(Move m) {
-    return m.set().keepers().members().stream().map(n -> n.equals(m.from()) ? m.to() : n).toList();
+    return m.set().replicas().stream().map(n -> n.equals(m.from()) ? m.to() : n).toList();
   }
 
   private static Optional<Move> better(
@@ -381,19 +398,20 @@ final class SetPlan {
 
   private static Optional<Move> bestMove(
       OsdSet set,
-      List<ServiceRecord> members,
+      List<ServiceRecord> voters,
       ServiceRecord from,
       List<ServiceRecord> takers,
       Map<NodeId, Integer> load,
       boolean leaves) {
+    List<ServiceRecord> members = records(voters, set.replicas());
     List<ServiceRecord> others = members.stream().filter(m -> !m.equals(from)).toList();
     List<ServiceRecord> candidates = takers.stream().filter(t -> !members.contains(t)).toList();
     if (candidates.isEmpty()) {
       return Optional.empty();
     }
-    ServiceRecord to = best(candidates, others, load);
+    ServiceRecord to = best(candidates, others, records(voters, set.witnesses()), load);
     Crowding now = Crowding.of(members);
-    Crowding then = Crowding.of(Stream.concat(others.stream(), Stream.of(to)).toList());
+    Crowding then = Crowding.of(others, to);
     double gain =
         cost(from, load.getOrDefault(from.node(), 0))
             - cost(to, load.getOrDefault(to.node(), 0) + 1);

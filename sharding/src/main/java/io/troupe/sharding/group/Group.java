@@ -37,6 +37,7 @@ public final class Group {
   }
 
   private final GroupId id;
+  private final NodeId self;
   private volatile Mastership mastership = Mastership.NONE;
   private volatile GroupStatus status = GroupStatus.NONE;
   private final ActorRef<GroupCommand> member;
@@ -51,6 +52,7 @@ public final class Group {
   private volatile Files files = wanted -> Optional.empty();
   private volatile Optional<Consumer<NodeId>> leaves = Optional.empty();
   private volatile Optional<NodeId> leaving = Optional.empty();
+  private volatile List<NodeId> witnesses = List.of();
   private volatile boolean ended;
   private volatile boolean room = true;
   private volatile boolean roomSoon;
@@ -59,8 +61,9 @@ public final class Group {
   /** Under the lock of this. */
   private long handedOverAt = System.nanoTime() - AGAIN_NANOS;
 
-  Group(GroupId id, ActorRef<GroupCommand> member) {
+  Group(GroupId id, NodeId self, ActorRef<GroupCommand> member) {
     this.id = id;
+    this.self = self;
     this.member = member;
   }
 
@@ -70,7 +73,7 @@ public final class Group {
 
   /** As it was a moment ago; what counts is whether it is valid by the clock. */
   public Mastership mastership() {
-    return mastership;
+    return witnesses.contains(self) ? Mastership.NONE : mastership;
   }
 
   void mastership(Mastership now) {
@@ -190,8 +193,21 @@ public final class Group {
     leaving = node;
   }
 
+  /** The members that vote, but store nothing beside the records and never serve. */
+  public List<NodeId> witnesses() {
+    return witnesses;
+  }
+
+  void witnesses(List<NodeId> nodes) {
+    witnesses = nodes;
+  }
+
+  boolean isWitness(MemberId member) {
+    return !witnesses.isEmpty() && witnesses.contains(GroupSpec.node(member));
+  }
+
   int share(MemberId member) {
-    return share.of(GroupSpec.node(member), member);
+    return isWitness(member) ? 100 : share.of(GroupSpec.node(member), member);
   }
 
   boolean isReady(MemberId member) {

@@ -110,7 +110,7 @@ final class GroupActor {
     this.around = around;
     this.joined = joined;
     this.members = spec.known();
-    this.group = new Group(spec.id(), context.getSelf());
+    this.group = new Group(spec.id(), node, context.getSelf());
     this.lease = new MasterLease(node, ThreadLocalRandom.current()::nextLong);
     this.watch = new GroupWatch(spec.id(), context.getLog());
     this.closings =
@@ -246,11 +246,7 @@ final class GroupActor {
           a.changes().moveTo(to);
         }
       }
-      case GroupCommand.StepDown s ->
-          carryOut(
-              lease.stepBack(
-                  a == null ? Optional.empty() : a.member().successor().map(GroupSpec::node),
-                  Instant.now()));
+      case GroupCommand.StepDown s -> stepDown(a);
       case GroupCommand.HandOver h -> {
         if (a != null) {
           a.member().handOver();
@@ -276,7 +272,7 @@ final class GroupActor {
             System::nanoTime,
             () -> ThreadLocalRandom.current().nextLong(),
             new ToOthers(self));
-    MemberChanges changes = new MemberChanges(self);
+    MemberChanges changes = new MemberChanges(self, group::isWitness);
     changes.want(wanted);
     alive = new Alive(member, self, changes);
     // The lease's participant may take a while to start: here is time for that.
@@ -286,8 +282,18 @@ final class GroupActor {
     joined.complete(group);
   }
 
+  private void stepDown(@Nullable Alive a) {
+    carryOut(
+        lease.stepBack(
+            a == null ? Optional.empty() : a.member().successor().map(GroupSpec::node),
+            Instant.now()));
+  }
+
   private void tick(Alive a) {
     a.member().tick();
+    if (group.isWitness(a.self()) && lease.mastership().isValid(Instant.now())) {
+      stepDown(a); // it won the lease before it knew its role
+    }
     Instant now = Instant.now();
     carryOut(
         lease.tick(
@@ -525,7 +531,10 @@ final class GroupActor {
         a.changes().begin();
       }
       carryOut(lease.logLeads(epoch, Instant.now()));
-      if (!lease.mastership().until().equals(Instant.MIN)) {
+      if (group.isWitness(self)) {
+        // A witness leads only until a replica has its log, which may be the only complete one.
+        group.stepDown();
+      } else if (!lease.mastership().until().equals(Instant.MIN)) {
         around.serving(lease.mastership());
         watch.serving(epoch);
       }

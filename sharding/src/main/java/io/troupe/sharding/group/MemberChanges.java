@@ -38,6 +38,7 @@ final class MemberChanges {
   private record Heard(MemberPlan.Waiting waiting, int percent, long at) {}
 
   private final MemberId self;
+  private final Predicate<MemberId> isWitness;
   private final Map<NodeId, Heard> heard = new HashMap<>();
   private List<NodeId> wanted = List.of();
   private Set<MemberId> learners = Set.of();
@@ -60,8 +61,9 @@ final class MemberChanges {
   /** Who has this entry answers; 0: nobody was asked. */
   private long probe;
 
-  MemberChanges(MemberId self) {
+  MemberChanges(MemberId self, Predicate<MemberId> isWitness) {
     this.self = self;
+    this.isWitness = isWitness;
   }
 
   /** Who is to vote; nobody: those who do. */
@@ -141,7 +143,8 @@ final class MemberChanges {
             wanted.isEmpty() ? nodesOf(now) : wanted,
             heard.values().stream().map(Heard::waiting).toList(),
             answers,
-            leaves.isPresent());
+            leaves.isPresent(),
+            isWitness);
     feed(member, Set.copyOf(plan.learners()));
     Optional<NodeId> before = leaving;
     if (asked > 0) {
@@ -245,7 +248,7 @@ final class MemberChanges {
                 m -> {
                   NodeId node = GroupSpec.node(m);
                   int percent = Math.min(share.applyAsInt(m), percent(member, m));
-                  return new MemberStatus(node, votes.test(m), percent);
+                  return new MemberStatus(node, votes.test(m), percent, 0, isWitness.test(m));
                 })
             .toList());
   }

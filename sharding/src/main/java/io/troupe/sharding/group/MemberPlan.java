@@ -52,7 +52,7 @@ record MemberPlan(
       Collection<NodeId> wanted,
       Collection<Waiting> waiting,
       Predicate<MemberId> current) {
-    return next(now, self, wanted, waiting, current, false);
+    return next(now, self, wanted, waiting, current, false, m -> false);
   }
 
   /**
@@ -60,6 +60,7 @@ record MemberPlan(
    *
    * @param keepsMore than the log, which who goes takes along: there may be something of that which
    *     nobody else has, until all who are to stay have everything
+   * @param isWitness whether a member cannot succeed the master
    */
   static MemberPlan next(
       Membership now,
@@ -67,7 +68,8 @@ record MemberPlan(
       Collection<NodeId> wanted,
       Collection<Waiting> waiting,
       Predicate<MemberId> current,
-      boolean keepsMore) {
+      boolean keepsMore,
+      Predicate<MemberId> isWitness) {
     Predicate<MemberId> counts = m -> m.equals(self) || current.test(m);
     List<MemberId> learners = new ArrayList<>();
     boolean complete = true;
@@ -101,7 +103,7 @@ record MemberPlan(
             || now.voters().stream()
                 .filter(v -> wanted.contains(GroupSpec.node(v)))
                 .allMatch(counts);
-    MemberPlan fewer = mayGo ? fewer(now, self, wanted, counts) : DONE;
+    MemberPlan fewer = mayGo ? fewer(now, self, wanted, counts, isWitness) : DONE;
     boolean inVain =
         waiting.stream()
             .anyMatch(w -> w.view() >= now.view() && !wanted.contains(GroupSpec.node(w.member())));
@@ -111,7 +113,11 @@ record MemberPlan(
   }
 
   private static MemberPlan fewer(
-      Membership now, MemberId self, Collection<NodeId> wanted, Predicate<MemberId> counts) {
+      Membership now,
+      MemberId self,
+      Collection<NodeId> wanted,
+      Predicate<MemberId> counts,
+      Predicate<MemberId> isWitness) {
     TreeSet<MemberId> surplus = new TreeSet<>(now.voters());
     surplus.removeIf(v -> wanted.contains(GroupSpec.node(v)));
     Optional<MemberId> lost = surplus.stream().filter(v -> !counts.test(v)).findFirst();
@@ -128,6 +134,8 @@ record MemberPlan(
         : new MemberPlan(
             List.of(),
             Optional.empty(),
-            now.voters().stream().filter(v -> !v.equals(self) && counts.test(v)).findFirst());
+            now.voters().stream()
+                .filter(v -> !v.equals(self) && counts.test(v) && !isWitness.test(v))
+                .findFirst());
   }
 }

@@ -77,8 +77,15 @@ public final class Memberships {
    * A group as the catalog has it.
    *
    * @param isNew nothing was acknowledged to anybody yet
+   * @param witnesses see {@link Group#witnesses()}
    */
-  public record Listed(PartitionId id, PartitionRecord record, boolean isNew) {}
+  public record Listed(
+      PartitionId id, PartitionRecord record, boolean isNew, List<NodeId> witnesses) {
+    /** A group without witnesses. */
+    public Listed(PartitionId id, PartitionRecord record, boolean isNew) {
+      this(id, record, isNew, List.of());
+    }
+  }
 
   /** What the actor is told; by itself. */
   public sealed interface Command {}
@@ -232,6 +239,12 @@ public final class Memberships {
     boolean complete = true;
     for (Listed l : content.listed(view)) {
       listed.add(l.id());
+      Group group = members.get(l.id());
+      if (group != null) {
+        // Before the wanted members change: a promoted witness must not pass for a complete
+        // replica.
+        group.witnesses(l.witnesses());
+      }
       look(l.id(), Optional.of(l.record()), false, doubtful.isAnythingLost() && !l.isNew());
       complete &= isWhereItBelongs(l.id(), l.record());
     }
@@ -325,6 +338,9 @@ public final class Memberships {
   private void joined(PartitionId id, Group group) {
     stages.put(id, MembershipStep.Stage.JOINED);
     members.put(id, group);
+    content.listed(registry.view()).stream()
+        .filter(l -> l.id().equals(id))
+        .forEach(l -> group.witnesses(l.witnesses()));
     content.joined(id, group);
     doubtful.settled(GroupIds.of(id));
     content.changed(id);

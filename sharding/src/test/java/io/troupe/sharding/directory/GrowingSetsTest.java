@@ -58,7 +58,9 @@ final class GrowingSetsTest {
   }
 
   private long setsOf(int osd) {
-    return core.view(state, now).setsOf(node(osd)).size();
+    return core.view(state, now).sets().stream()
+        .filter(s -> s.replicas().contains(node(osd)))
+        .count();
   }
 
   @Test
@@ -68,7 +70,7 @@ final class GrowingSetsTest {
     run(10, 3 * STEADY);
 
     assertThat(state.sets()).extracting(OsdSet::number).hasSize(20).doesNotHaveDuplicates();
-    assertThat(state.sets()).filteredOn(s -> s.keepers().wanted().size() == 3).hasSize(10);
+    assertThat(state.sets()).filteredOn(s -> s.replicas().size() == 3).hasSize(10);
     for (int osd = 1; osd <= 10; osd++) {
       assertThat(setsOf(osd)).isEqualTo(5);
     }

@@ -74,9 +74,13 @@ final class MemberPlanTest {
     Set<MemberId> some = Set.of(member(B), member(C));
     Set<MemberId> all = Set.of(member(B), member(C), member(D));
 
-    assertThat(MemberPlan.next(four, member(A), wanted, List.of(), some::contains, true).change())
+    assertThat(
+            MemberPlan.next(four, member(A), wanted, List.of(), some::contains, true, m -> false)
+                .change())
         .isEmpty();
-    assertThat(MemberPlan.next(four, member(A), wanted, List.of(), all::contains, true).change())
+    assertThat(
+            MemberPlan.next(four, member(A), wanted, List.of(), all::contains, true, m -> false)
+                .change())
         .contains(four.without(member(C)));
   }
 
@@ -114,5 +118,20 @@ final class MemberPlanTest {
     assertThat(next(now, List.of(A, B, C), List.of(anew), B).change())
         .contains(now.without(member(C)));
     assertThat(next(now, List.of(A, B, C), List.of(anew), B, C).change()).isEmpty();
+  }
+
+  @Test
+  void aLeavingMasterDoesNotHandOverToAWitness() {
+    MemberPlan plan =
+        MemberPlan.next(
+            of(A, B, C, D),
+            member(A),
+            List.of(B, C, D),
+            List.of(),
+            m -> true,
+            true,
+            member(B)::equals);
+
+    assertThat(plan.successor()).get().isIn(member(C), member(D));
   }
 }

@@ -1,0 +1,165 @@
+package io.troupe.sharding.directory;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.directory.Build;
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.Protocol;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
+import io.troupe.actors.id.NodeId;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+/** The tens of a node's number are its host. Masters carry each change out within two seconds. */
+final class WitnessPlanTest {
+  private static final Duration REPLACE_AFTER = Duration.ofSeconds(20);
+
+  private Instant now = Instant.EPOCH;
+  private final DirectoryCore core =
+      new DirectoryCore(
+          new DirectoryLimits(
+              Duration.ofSeconds(5),
+              Duration.ofDays(30),
+              99,
+              Duration.ofSeconds(30),
+              REPLACE_AFTER),
+          now);
+  private DirectoryState state = DirectoryState.EMPTY;
+  private int protocol = Protocol.NEWEST;
+
+  private static NodeId node(int n) {
+    return new NodeId(new UUID(0, n));
+  }
+
+  private void run(int... online) {
+    for (int second = 0; second < 120; second++) {
+      now = now.plusSeconds(1);
+      for (int n : online) {
+        var build = Optional.of(new Build("v", protocol, Instant.EPOCH));
+        var osd =
+            new ServiceRecord(
+                node(n),
+                List.of(Role.OSD, Role.MRC),
+                "h" + n / 10 + ":" + n,
+                Optional.empty(),
+                1_000,
+                900,
+                build);
+        core.heartbeat(state, osd, now).orThrow().ifPresent(next -> state = next);
+      }
+      List<OsdSet> before = state.sets();
+      core.heal(state, set -> 1, now).ifPresent(next -> state = next);
+      state =
+          state.with(
+              state.sets().stream()
+                  .filter(before::contains)
+                  .map(s -> s.keptBy(PartitionRecord.first(s.keepers().wanted())))
+                  .toList());
+    }
+  }
+
+  private void createOn(int... online) {
+    run(online);
+    state = state.with(core.sets(state, 2, 1, now).orThrow());
+  }
+
+  private void assertVoters(int... nodes) {
+    assertThat(state.sets())
+        .isNotEmpty()
+        .allSatisfy(
+            set -> {
+              assertThat(set.replicas()).hasSize(2);
+              assertThat(set.keepers().members())
+                  .containsExactlyInAnyOrderElementsOf(
+                      Arrays.stream(nodes).mapToObj(WitnessPlanTest::node).toList());
+            });
+  }
+
+  private static void assertThreeHosts(PartitionRecord group) {
+    assertThat(group.members())
+        .map(n -> n.uuid().getLeastSignificantBits() / 10)
+        .hasSize(3)
+        .doesNotHaveDuplicates();
+  }
+
+  @Test
+  void newSetsAndPartitionsSpanThreeHosts() {
+    createOn(10, 11, 12, 20, 30);
+
+    state.sets().forEach(s -> assertThreeHosts(s.keepers()));
+    PartitionPlan.partitions(state, 3, 4, core.heard(state, Role.MRC, now))
+        .orThrow()
+        .forEach(WitnessPlanTest::assertThreeHosts);
+    assertThat(core.sets(state, 2, 1, now).orThrow()).isEmpty();
+    assertThat(core.sets(state, 3, 1, now).orThrow()).hasSize(5);
+  }
+
+  @Test
+  void existingSetsGainAWitnessAfterTheUpgrade() {
+    protocol = Protocol.RESILIENCE - 1;
+    createOn(10, 20, 30);
+    run(10, 20, 30);
+    assertThat(state.sets()).allMatch(s -> s.keepers().members().size() == 2);
+
+    protocol = Protocol.NEWEST;
+    run(10, 20, 30);
+
+    assertVoters(10, 20, 30);
+  }
+
+  @Test
+  void setsSpreadToNewHostsAndComeToRest() {
+    createOn(10, 11, 12);
+    run(10, 11, 12, 20, 30);
+    List<OsdSet> spread = state.sets();
+    run(10, 11, 12, 20, 30);
+
+    spread.forEach(s -> assertThreeHosts(s.keepers()));
+    assertThat(state.sets()).isEqualTo(spread);
+  }
+
+  @Test
+  void aLostOsdIsReplacedInEitherRole() {
+    createOn(10, 20, 30);
+    run(10, 20, 40);
+
+    assertVoters(10, 20, 40);
+  }
+
+  @Test
+  void aDrainingOsdIsReplacedInEitherRole() {
+    createOn(10, 20, 30);
+    state = state.draining(node(30), true);
+    run(10, 20, 30, 40);
+
+    assertVoters(10, 20, 40);
+  }
+
+  @Test
+  void withoutASpareOsdTheWitnessBecomesAReplica() {
+    createOn(10, 20, 30);
+
+    run(10, 20);
+    assertVoters(10, 20);
+    assertThat(state.sets()).allMatch(core.view(state, now)::lacksWitness);
+    run(10, 20, 30);
+    assertVoters(10, 20, 30);
+  }
+
+  @Test
+  void theBlocksOfAnAbsentReplicaAreGivenUpOnlyOnRequest() {
+    createOn(10, 20, 30);
+    run(10, 20);
+
+    assertThat(core.view(state, now).isLost(1, node(30))).isFalse();
+    state = core.giveUp(state, node(30), now).orThrow().orElseThrow();
+    assertThat(core.view(state, now).isLost(1, node(30))).isTrue();
+  }
+}
