@@ -44,14 +44,27 @@ public sealed interface DirectoryCommand {
    * @param metadataReplicas on how many MRCs its metadata are kept, 1..7; EINVAL where there are
    *     not so many
    * @param partitions over how many partitions its directories are spread, 1..64
+   * @param requestId random, or 0. From {@link Protocol#RESILIENCE} on, a request that repeats it
+   *     gets the same volume instead of EEXIST
    */
   record CreateVolume(
       String name,
       VolumePolicy policy,
       int metadataReplicas,
       int partitions,
-      ActorRef<Result<VolumeRecord>> replyTo)
+      ActorRef<Result<VolumeRecord>> replyTo,
+      @Added long requestId)
       implements DirectoryCommand {
+    /** A request that must not be repeated. */
+    public CreateVolume(
+        String name,
+        VolumePolicy policy,
+        int metadataReplicas,
+        int partitions,
+        ActorRef<Result<VolumeRecord>> replyTo) {
+      this(name, policy, metadataReplicas, partitions, replyTo, 0);
+    }
+
     /** All in one partition. */
     public CreateVolume(
         String name,

@@ -15,6 +15,8 @@ import java.util.stream.Collectors;
  * @param durability empty where each node and client goes by its own {@code troupe.mrc.durability}:
  *     in volumes of earlier versions, and until the DIR has decided for a new one
  * @param replicas how many OSDs have each object of a new file
+ * @param hasDefaultReplicas whether the caller has not chosen {@code replicas}; the client then
+ *     chooses them when it creates the volume
  */
 public record VolumePolicy(
     StripingPolicy striping,
@@ -23,10 +25,23 @@ public record VolumePolicy(
     int rootGid,
     @Added Optional<MetadataDurability> durability,
     @Added int replicas,
-    @Added Set<VolumeFeature> features) {
+    @Added Set<VolumeFeature> features,
+    @Added boolean hasDefaultReplicas) {
   public VolumePolicy {
     replicas = Math.max(1, replicas);
     features = Set.copyOf(features);
+  }
+
+  /** With an explicit number of replicas. */
+  public VolumePolicy(
+      StripingPolicy striping,
+      int rootMode,
+      int rootUid,
+      int rootGid,
+      Optional<MetadataDurability> durability,
+      int replicas,
+      Set<VolumeFeature> features) {
+    this(striping, rootMode, rootUid, rootGid, durability, replicas, features, false);
   }
 
   /** Without features. */
@@ -40,14 +55,14 @@ public record VolumePolicy(
     this(striping, rootMode, rootUid, rootGid, durability, replicas, Set.of());
   }
 
-  /** One copy of everything. */
+  /** With the default number of replicas, see {@code troupe.volume.replicas}. */
   public VolumePolicy(
       StripingPolicy striping,
       int rootMode,
       int rootUid,
       int rootGid,
       Optional<MetadataDurability> durability) {
-    this(striping, rootMode, rootUid, rootGid, durability, 1);
+    this(striping, rootMode, rootUid, rootGid, durability, 1, Set.of(), true);
   }
 
   /** One that leaves the durability to the DIR. */
@@ -57,7 +72,14 @@ public record VolumePolicy(
 
   public VolumePolicy with(MetadataDurability newDurability) {
     return new VolumePolicy(
-        striping, rootMode, rootUid, rootGid, Optional.of(newDurability), replicas, features);
+        striping,
+        rootMode,
+        rootUid,
+        rootGid,
+        Optional.of(newDurability),
+        replicas,
+        features,
+        hasDefaultReplicas);
   }
 
   /** The same with so many copies of new files' objects. */
@@ -71,6 +93,7 @@ public record VolumePolicy(
         Arrays.stream(VolumeFeature.values())
             .filter(f -> f == feature ? isOn : features.contains(f))
             .collect(Collectors.toSet());
-    return new VolumePolicy(striping, rootMode, rootUid, rootGid, durability, replicas, all);
+    return new VolumePolicy(
+        striping, rootMode, rootUid, rootGid, durability, replicas, all, hasDefaultReplicas);
   }
 }

@@ -10,6 +10,7 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.bench.report.Figure;
 import io.troupe.bench.report.Unit;
 import io.troupe.bench.report.WrongResult;
@@ -50,7 +51,8 @@ final class VolumeFiles {
 
   static VolumeFiles of(TroupeClient client, int inFlight, Duration limit) throws Exception {
     String volume = "bench-" + inFlight;
-    var unused = await(client.createVolume(volume, new StripingPolicy(1 << 20, 1)));
+    var policy = new VolumePolicy(new StripingPolicy(1 << 20, 1), 0755, 0, 0).withReplicas(1);
+    var unused = await(client.createVolume(volume, policy, 1));
     return new VolumeFiles(await(client.openFileSystem(volume)), inFlight, limit);
   }
 

@@ -59,7 +59,7 @@ final class Nodes implements AutoCloseable {
   /** A new volume, as the gateway's node sees it. */
   InodeFileSystem volume(String name, int metadataReplicas) throws Exception {
     var client = nodes.getLast().client();
-    var policy = new VolumePolicy(new StripingPolicy(1 << 20, 1), 0755, 0, 0);
+    var policy = new VolumePolicy(new StripingPolicy(1 << 20, 1), 0755, 0, 0).withReplicas(1);
     var unused = await(client.createVolume(name, policy, metadataReplicas));
     return await(client.openFileSystem(name));
   }

@@ -14,13 +14,19 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.serialization.KryoSerializer;
+import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.MetadataDurability;
+import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.fs.Features;
+import io.troupe.gateway.io.Retry;
+import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.GuestLinks;
 import io.troupe.gateway.ports.LinkContext;
@@ -29,6 +35,7 @@ import io.troupe.sharding.NewestView;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
@@ -48,11 +55,16 @@ public final class TroupeAdmin implements AutoCloseable {
   /** How long the first node may take to answer by a link, before all nodes are tried. */
   private static final Duration LINK_LIMIT = Duration.ofSeconds(5);
 
+  /** How long an MRC may take to describe a root directory. */
+  private static final Duration ROOT_LIMIT = Duration.ofSeconds(5);
+
   private final ClusterPort cluster;
+  private final Config config;
   private final Runnable disconnect;
 
-  TroupeAdmin(ClusterPort cluster, Runnable disconnect) {
+  TroupeAdmin(ClusterPort cluster, Config config, Runnable disconnect) {
     this.cluster = cluster;
+    this.config = config;
     this.disconnect = disconnect;
   }
 
@@ -73,7 +85,7 @@ public final class TroupeAdmin implements AutoCloseable {
         .orElseGet(
             () -> {
               Remote remote = Remote.connect(address, complete, settings);
-              return new TroupeAdmin(remote.port(), remote::close);
+              return new TroupeAdmin(remote.port(), complete, remote::close);
             });
   }
 
@@ -109,6 +121,7 @@ public final class TroupeAdmin implements AutoCloseable {
     return Optional.of(
         new TroupeAdmin(
             port,
+            config,
             () -> {
               port.close();
               key.close();
@@ -118,10 +131,42 @@ public final class TroupeAdmin implements AutoCloseable {
   /** See {@link TroupeClient#createVolume(String, VolumePolicy, int, int)}. */
   public CompletionStage<VolumeRecord> createVolume(
       String name, VolumePolicy policy, int metadataReplicas, int partitions) {
-    CompletionStage<Result<VolumeRecord>> s =
-        cluster.askDirectory(
-            r -> new DirectoryCommand.CreateVolume(name, policy, metadataReplicas, partitions, r));
-    return unwrap(s);
+    return createVolume(name, policy, OptionalInt.of(metadataReplicas), partitions);
+  }
+
+  /**
+   * Creates a volume, also across a failover of the DIR.
+   *
+   * @param metadataReplicas empty for {@code troupe.volume.metadata-replicas}
+   */
+  public CompletionStage<VolumeRecord> createVolume(
+      String name, VolumePolicy policy, OptionalInt metadataReplicas, int partitions) {
+    VolumeCreation.Request request =
+        (view, id) -> {
+          ReplicaDefaults defaults = ReplicaDefaults.of(config);
+          VolumePolicy decided = policy.withReplicas(defaults.dataReplicas(policy, view));
+          int metadata = metadataReplicas.orElseGet(() -> defaults.metadataReplicas(policy, view));
+          return cluster.askDirectory(
+              r -> new DirectoryCommand.CreateVolume(name, decided, metadata, partitions, r, id));
+        };
+    return unwrap(new VolumeCreation(cluster::refresh, request).run());
+  }
+
+  /**
+   * The number of replicas of new files in a volume's root directory: the volume's own, unless
+   * {@code troupe replicas set} has changed it. This call asks an MRC, and fails with EIO if none
+   * answers within a few seconds.
+   */
+  public CompletionStage<Integer> rootReplicas(VolumeRecord volume) {
+    CompletionStage<Result<FileDescription>> root =
+        new Retry(Timer.ofCommonPool(), ROOT_LIMIT)
+            .whileUnanswered(
+                () ->
+                    cluster.askVolume(
+                        new PartitionId(volume.id(), 0),
+                        r -> new VolumeCommand.Describe(FileId.ROOT_INODE, r)));
+    return unwrap(root)
+        .thenApply(d -> d.newFileReplicas() > 0 ? d.newFileReplicas() : volume.policy().replicas());
   }
 
   /** See {@link TroupeClient#changeDurability(String, MetadataDurability)}. */

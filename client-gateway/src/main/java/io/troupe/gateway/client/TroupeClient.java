@@ -54,6 +54,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -112,7 +113,7 @@ public final class TroupeClient implements AutoCloseable {
     this.system = system;
     this.outside = outside;
     this.cluster = cluster;
-    this.admin = new TroupeAdmin(cluster, () -> {});
+    this.admin = new TroupeAdmin(cluster, config, () -> {});
     this.reportInterval = settings.reportInterval();
     this.streams = ObjectStreamClient.startBesideServers(StreamSettings.of(system.get()));
     Timer timer = Timer.of(system);
@@ -319,10 +320,12 @@ public final class TroupeClient implements AutoCloseable {
   }
 
   /**
-   * Makes a volume with a root directory of the policy's owner and mode; its metadata on one MRC.
+   * Makes a volume with a root directory of the policy's owner and mode. Replica counts that the
+   * policy does not set come from {@code troupe.volume}: by default 3 in a cluster with three or
+   * more hosts, and otherwise 1.
    */
   public CompletionStage<VolumeRecord> createVolume(String name, VolumePolicy policy) {
-    return createVolume(name, policy, 1);
+    return admin.createVolume(name, policy, OptionalInt.empty(), 1);
   }
 
   /**

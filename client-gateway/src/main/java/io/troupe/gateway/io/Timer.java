@@ -1,6 +1,8 @@
 package io.troupe.gateway.io;
 
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
@@ -23,6 +25,21 @@ public interface Timer {
       public void after(Duration delay, Runnable action) {
         ActorSystem<?> system = systems.get();
         var unused = system.scheduler().scheduleOnce(delay, action, system.executionContext());
+      }
+    };
+  }
+
+  /** For a client without an ActorSystem. */
+  static Timer ofCommonPool() {
+    return new Timer() {
+      @Override
+      public long nanos() {
+        return System.nanoTime();
+      }
+
+      @Override
+      public void after(Duration delay, Runnable action) {
+        CompletableFuture.delayedExecutor(delay.toNanos(), TimeUnit.NANOSECONDS).execute(action);
       }
     };
   }

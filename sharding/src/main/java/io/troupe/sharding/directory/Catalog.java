@@ -264,6 +264,17 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
 
   private Effect<DirectoryState> create(
       DirectoryState state, DirectoryCommand.CreateVolume command) {
+    Optional<VolumeRecord> earlier =
+        state
+            .volume(command.name())
+            .filter(
+                v ->
+                    v.requestId() != 0
+                        && v.requestId() == command.requestId()
+                        && v.state() != VolumeRecord.State.REMOVING);
+    if (earlier.isPresent()) {
+      return repeated(earlier.get(), command.replyTo());
+    }
     // Whatever else changes is needed to serve, and goes into the store's reserve.
     if (!LsmStores.get(context.getSystem()).store().hasRoom() || !tenure.hasRoom()) {
       return Effect().reply(command.replyTo(), noRoom());
@@ -285,7 +296,7 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
       case Result.Failed<VolumeRecord> f -> Effect().reply(command.replyTo(), f);
       case Result.Ok<VolumeRecord>(VolumeRecord volume) ->
           Effect()
-              .persist(state.with(missing).with(volume))
+              .persist(state.with(missing).with(volume.createdBy(command.requestId())))
               .thenRun(
                   next -> {
                     creators.add(volume.id(), command.replyTo());
@@ -293,6 +304,17 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
                     work.ask(volume);
                   });
     };
+  }
+
+  private Effect<DirectoryState> repeated(
+      VolumeRecord volume, ActorRef<Result<VolumeRecord>> replyTo) {
+    if (volume.state() == VolumeRecord.State.ACTIVE) {
+      return Effect().reply(replyTo, Result.ok(volume));
+    }
+    if (!creators.isFull(volume.id())) { // otherwise a later repetition gets the answer
+      creators.add(volume.id(), replyTo);
+    }
+    return Effect().none();
   }
 
   private Effect<DirectoryState> makeSets(DirectoryState state, DirectoryCommand.MakeSets command) {

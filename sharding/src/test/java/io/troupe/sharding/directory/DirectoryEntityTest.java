@@ -422,4 +422,25 @@ final class DirectoryEntityTest {
 
     assertThat(state.sizeBytes()).isBetween((long) serialized.length, 2L * serialized.length);
   }
+
+  @Test
+  void aRepeatedRequestGetsTheSameVolumeFromTheNextDir() {
+    TestProbe<Result<VolumeRecord>> lost = kit.createTestProbe();
+    directory.tell(new DirectoryCommand.CreateVolume("v", POLICY, 1, 1, lost.ref(), 7));
+    VolumeId id = view().volume("v").orElseThrow().id();
+    stop();
+    start();
+
+    TestProbe<Result<VolumeRecord>> creator = kit.createTestProbe();
+    var again = new DirectoryCommand.CreateVolume("v", POLICY, 1, 1, creator.ref(), 7);
+    directory.tell(again);
+    asked(VolumeCommand.Initialize.class).replyTo().tell(Result.ok(Done.DONE));
+
+    assertThat(creator.receiveMessage(LIMIT).orThrow().id()).isEqualTo(id);
+    directory.tell(again);
+    assertThat(creator.receiveMessage(LIMIT).orThrow().id()).isEqualTo(id);
+    directory.tell(new DirectoryCommand.CreateVolume("v", POLICY, 1, 1, creator.ref(), 8));
+    assertThat(creator.receiveMessage(LIMIT))
+        .isEqualTo(Result.failed(Errno.EEXIST, "volume v exists"));
+  }
 }
