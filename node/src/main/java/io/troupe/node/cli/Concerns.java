@@ -161,6 +161,7 @@ final class Concerns {
                         + away.stream().map(this::name).collect(Collectors.joining(", "))
                         + "; restart them, the data cannot be read without them"));
     copies.missing().ifPresent(lines::add);
+    copies.withoutWitness().ifPresent(lines::add);
     copies.crowded().ifPresent(lines::add);
   }
 

@@ -33,7 +33,7 @@ final class Copies {
     this.fewer =
         view.sets().stream()
             .filter(s -> !s.begins())
-            .filter(s -> whole(s) < s.keepers().wanted().size())
+            .filter(s -> whole(s) < s.replicas().size())
             .toList();
   }
 
@@ -70,7 +70,7 @@ final class Copies {
 
   /** Those that are there and have everything, as far as the master has told. */
   private long whole(OsdSet set) {
-    return view.completeReplicas(set.keepers(), Optional.ofNullable(told.get(set.number())));
+    return view.completeReplicas(set, Optional.ofNullable(told.get(set.number())));
   }
 
   /**
@@ -128,6 +128,7 @@ final class Copies {
     all.put("sets", view.sets().size());
     all.put("incomplete", fewer.size());
     all.put("degraded", !fewer.isEmpty());
+    all.put("withoutWitness", view.sets().stream().filter(view::lacksWitness).count());
     List<OsdSet> endangered = endangered();
     all.put("endangered", endangered.size());
     LongSummaryStatistics files = files(endangered);
@@ -168,7 +169,7 @@ final class Copies {
 
   private boolean hasTaker(OsdSet set) {
     return view.online(Role.OSD).stream()
-        .anyMatch(s -> !s.drains() && !set.keepers().keepers().contains(s.record().node()));
+        .anyMatch(s -> !s.drains() && !set.storesBlocks(s.record().node()));
   }
 
   /** Until all copies are there, as fast as those are made that are on their way. */
@@ -193,6 +194,22 @@ final class Copies {
         ? Optional.empty()
         : Optional.of(
             Duration.ofSeconds(longest + Math.ceilDiv(waiting, atOnce) * (whole / known)));
+  }
+
+  /** Sets of two replicas that lack their third vote. */
+  Optional<String> withoutWitness() {
+    long sets = view.sets().stream().filter(view::lacksWitness).count();
+    return sets == 0
+        ? Optional.empty()
+        : Optional.of(
+            "no witness is online in %d of %d replica sets, so they need both replicas: %s"
+                .formatted(
+                    sets,
+                    view.sets().size(),
+                    FaultTolerance.witnessRemedy(view)
+                        .orElse(
+                            "a missing witness is added now, an offline one is replaced after"
+                                + " troupe.osd.replace-after")));
   }
 
   /** Copies that one failure takes together. */

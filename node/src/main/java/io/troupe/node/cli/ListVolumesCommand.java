@@ -3,9 +3,15 @@ package io.troupe.node.cli;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.VolumeId;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
+import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -15,6 +21,8 @@ import picocli.CommandLine.ParentCommand;
 /** {@code troupe lsvol}. */
 @Command(name = "lsvol", description = "List the volumes.", mixinStandardHelpOptions = true)
 final class ListVolumesCommand implements Callable<Integer> {
+  private static final int VOLUMES_AT_ONCE = 128;
+
   @ParentCommand private @Nullable TroupeCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
 
@@ -26,8 +34,11 @@ final class ListVolumesCommand implements Callable<Integer> {
     try (Outside troupe =
         Outside.connectAdmin(cluster, TroupeCommand.of(parent).load(ConfigFactory.empty()))) {
       List<VolumeRecord> volumes = troupe.await(troupe.admin().volumes());
+      Map<VolumeId, Integer> roots = rootReplicas(troupe, volumes);
+      ToIntFunction<VolumeRecord> replicas = v -> roots.getOrDefault(v.id(), v.policy().replicas());
       if (json) {
-        System.out.println(Json.of(volumes.stream().map(Json::volume).toList()));
+        System.out.println(
+            Json.of(volumes.stream().map(v -> json(v, replicas.applyAsInt(v))).toList()));
       } else {
         System.out.printf(
             "%-24s %-9s %11s %5s %6s %10s  %s%n",
@@ -39,12 +50,48 @@ final class ListVolumesCommand implements Callable<Integer> {
               v.state().name().toLowerCase(Locale.ROOT),
               ByteSize.show(v.policy().striping().objectSizeBytes()),
               v.policy().striping().width(),
-              v.policy().replicas(),
+              replicas.applyAsInt(v),
               v.partitions().size(),
               String.join(" ", v.members().stream().map(NodeId::toString).toList()));
         }
       }
     }
     return 0;
+  }
+
+  private static Map<String, Object> json(VolumeRecord volume, int replicas) {
+    Map<String, Object> all = new LinkedHashMap<>(Json.volume(volume));
+    all.put("replicas", replicas);
+    return all;
+  }
+
+  /** Omits the volumes whose root directory cannot be read, so that they are still listed. */
+  private static Map<VolumeId, Integer> rootReplicas(Outside troupe, List<VolumeRecord> volumes)
+      throws InterruptedException {
+    Map<VolumeId, Integer> replicas = new ConcurrentHashMap<>();
+    Semaphore free = new Semaphore(VOLUMES_AT_ONCE);
+    for (VolumeRecord v : volumes) {
+      if (v.state() != VolumeRecord.State.ACTIVE) {
+        continue;
+      }
+      free.acquire();
+      var unused =
+          troupe
+              .admin()
+              .rootReplicas(v)
+              .whenComplete(
+                  (count, failure) -> {
+                    if (failure == null) {
+                      replicas.put(v.id(), count);
+                    } else {
+                      System.err.printf(
+                          "troupe: cannot read the root of %s; showing its initial replica count%n",
+                          v.name());
+                    }
+                    free.release();
+                  });
+    }
+    free.acquire(VOLUMES_AT_ONCE);
+    return replicas;
   }
 }

@@ -2,19 +2,15 @@ package io.troupe.node.cli;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.troupe.actors.directory.DirectoryView;
-import io.troupe.actors.directory.Role;
-import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.FsException;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumePolicy;
-import io.troupe.node.config.Origin;
 import io.troupe.node.runtime.ProcessUser;
-import java.util.List;
 import java.util.Locale;
+import java.util.OptionalInt;
 import java.util.concurrent.Callable;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
@@ -28,7 +24,6 @@ import picocli.CommandLine.TypeConversionException;
 @Command(name = "mkvol", description = "Create a volume.", mixinStandardHelpOptions = true)
 final class MakeVolumeCommand implements Callable<Integer> {
   private static final int OCTAL = 8;
-  private static final String METADATA_REPLICAS = "troupe.volume.metadata-replicas";
 
   @ParentCommand private @Nullable TroupeCommand parent;
   @Mixin private final ClusterOptions cluster = new ClusterOptions();
@@ -56,8 +51,9 @@ final class MakeVolumeCommand implements Callable<Integer> {
       names = "--replicas",
       paramLabel = "N",
       description =
-          "number of replicas of file data, 1 to 7; 2 replicas need both OSDs online, 3"
-              + " tolerate the loss of one (default: troupe.volume.replicas)")
+          "number of replicas of file data, 1 to 7; 2 or 3 tolerate the loss of one OSD, but"
+              + " 2 need a third OSD as a witness (default: troupe.volume.replicas if you set it,"
+              + " or else 3 with three or more hosts and OSDs, and otherwise 1)")
   private @Nullable Integer replicas;
 
   @Option(
@@ -115,15 +111,17 @@ final class MakeVolumeCommand implements Callable<Integer> {
     try {
       policy =
           new VolumePolicy(
-                  new StripingPolicy(
-                      objectSize != null
-                          ? objectSize
-                          : Math.toIntExact(config.getBytes("troupe.volume.object-size")),
-                      width != null ? width : config.getInt("troupe.volume.width")),
-                  mode,
-                  uid != null ? uid : user.uid(),
-                  gid != null ? gid : user.gid())
-              .withReplicas(replicas != null ? replicas : config.getInt("troupe.volume.replicas"));
+              new StripingPolicy(
+                  objectSize != null
+                      ? objectSize
+                      : Math.toIntExact(config.getBytes("troupe.volume.object-size")),
+                  width != null ? width : config.getInt("troupe.volume.width")),
+              mode,
+              uid != null ? uid : user.uid(),
+              gid != null ? gid : user.gid());
+      if (replicas != null) {
+        policy = policy.withReplicas(replicas);
+      }
       if (durability != null) {
         policy = policy.with(durability);
       }
@@ -132,14 +130,11 @@ final class MakeVolumeCommand implements Callable<Integer> {
     }
     int parts = partitions != null ? partitions : config.getInt("troupe.volume.partitions");
     try (Outside troupe = Outside.connectAdmin(cluster, config)) {
-      DirectoryView view = troupe.ask(troupe.admin()::status);
-      int metadata =
-          metadataReplicas != null
-              ? metadataReplicas
-              : defaultMetadataReplicas(config, policy.replicas(), view);
+      OptionalInt metadata =
+          metadataReplicas != null ? OptionalInt.of(metadataReplicas) : OptionalInt.empty();
       VolumeRecord v = troupe.await(troupe.admin().createVolume(name, policy, metadata, parts));
       System.out.println(made(v));
-      System.err.println(faultTolerance(v, view)); // scripts parse standard output
+      System.err.println(faultTolerance(troupe, v)); // scripts parse standard output
     }
     return 0;
   }
@@ -156,42 +151,14 @@ final class MakeVolumeCommand implements Callable<Integer> {
             Words.count(v.members().size(), "MRC"));
   }
 
-  /**
-   * The setting if it is given, or else one for each data replica, as far as MRCs are online. That
-   * number is made odd, because an even group tolerates no more failures than the next smaller one.
-   */
-  static int defaultMetadataReplicas(Config config, int dataReplicas, DirectoryView view) {
-    if (!Origin.isDefault(config.getValue(METADATA_REPLICAS))) {
-      return config.getInt(METADATA_REPLICAS);
+  /** The volume exists, so a DIR that fails now must not fail the command. */
+  private static String faultTolerance(Outside troupe, VolumeRecord volume)
+      throws InterruptedException {
+    try {
+      return FaultTolerance.of(volume, troupe.ask(troupe.admin()::status));
+    } catch (FsException | CommandFailure | IllegalStateException e) {
+      return "The DIR did not report where the replicas are: see troupe status";
     }
-    int online = view.online(Role.MRC).size();
-    int count = Math.clamp(online, 1, dataReplicas);
-    if (count % 2 != 0) {
-      return count;
-    }
-    return online > count ? count + 1 : count - 1;
-  }
-
-  /** Data, metadata and the DIR each need a majority, so the smallest group sets the limit. */
-  static String faultTolerance(VolumeRecord v, DirectoryView view) {
-    int data = v.policy().replicas();
-    int metadata = v.partitions().getFirst().members().size();
-    int dir = view.keepers().map(group -> group.members().size()).orElse(1);
-    int failures = (Math.min(data, Math.min(metadata, dir)) - 1) / 2;
-    String counts = " (replicas: data %d, metadata %d, DIR %d)".formatted(data, metadata, dir);
-    if (failures == 0) {
-      return "This volume may not survive the loss of a node" + counts + "; that takes 3 of each";
-    }
-    boolean isCrowded = Stream.of(Role.DIR, Role.MRC, Role.OSD).anyMatch(r -> shareAHost(view, r));
-    return "This volume survives the loss of any "
-        + Words.count(failures, "node")
-        + counts
-        + (isCrowded ? ", but some nodes share a host and can fail together" : "");
-  }
-
-  private static boolean shareAHost(DirectoryView view, Role role) {
-    List<ServiceStatus> nodes = view.online(role);
-    return nodes.stream().map(node -> node.record().host()).distinct().count() < nodes.size();
   }
 
   /** As the configuration has it. */

@@ -95,7 +95,10 @@ record OsdLeaving(DirectoryView view, List<PartitionStatus> told, NodeId node) {
             .flatMap(p -> p.members().stream())
             .toList();
     return set.keepers().wanted().stream()
-        .filter(n -> !set.keepers().members().contains(n))
+        .filter(
+            n ->
+                !set.keepers().members().contains(n)
+                    || members.stream().anyMatch(m -> m.node().equals(n) && !m.isWhole()))
         .findFirst()
         .map(
             to ->
@@ -115,9 +118,7 @@ record OsdLeaving(DirectoryView view, List<PartitionStatus> told, NodeId node) {
     return view.online(Role.OSD).stream()
         .anyMatch(
             s ->
-                !s.drains()
-                    && s.record().hasRoom()
-                    && !set.keepers().members().contains(s.record().node()));
+                !s.drains() && s.record().hasRoom() && !set.replicas().contains(s.record().node()));
   }
 
   private String name(NodeId other) {

@@ -142,6 +142,6 @@ final class OsdRemoveCommand extends OsdLeavingCommand {
     return told.stream()
         .filter(p -> OsdSet.ofLog(p.partition()) == set.number() && !p.master().equals(node))
         .flatMap(p -> p.members().stream())
-        .anyMatch(m -> m.isWhole() && !m.node().equals(node));
+        .anyMatch(m -> m.isCompleteReplica() && !m.node().equals(node));
   }
 }

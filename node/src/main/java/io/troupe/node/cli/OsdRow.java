@@ -15,10 +15,11 @@ import java.util.Map;
  * An OSD, and what it has to do.
  *
  * @param sets of OSDs that it is a member of, or will be
+ * @param witnessOf in how many of them it is a witness
  * @param serves of how many of them it is master
  * @param keepsMetadata its node does: then it cannot be stopped, though it has no content
  */
-record OsdRow(ServiceStatus status, long sets, long serves, boolean keepsMetadata) {
+record OsdRow(ServiceStatus status, long sets, long witnessOf, long serves, boolean keepsMetadata) {
   private static final String FORMAT = "%-36s  %-7s  %-21s  %-10s %10s %10s %5s %6s  %-10s %s%n";
 
   static final String HEAD =
@@ -46,6 +47,7 @@ record OsdRow(ServiceStatus status, long sets, long serves, boolean keepsMetadat
     return new OsdRow(
         status,
         view.setsOf(node).size(),
+        view.sets().stream().filter(s -> s.witnesses().contains(node)).count(),
         told.stream()
             .filter(p -> OsdSet.ofLog(p.partition()) != 0 && p.master().equals(node))
             .count(),
@@ -114,6 +116,7 @@ record OsdRow(ServiceStatus status, long sets, long serves, boolean keepsMetadat
     all.put("status", state());
     all.put("drains", status.drains());
     all.put("sets", sets);
+    all.put("witnessOf", witnessOf);
     all.put("serves", serves);
     if (status.online()) {
       all.put("loadMibPerSecond", osd().loadMibPerSecond());

@@ -14,7 +14,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
@@ -74,7 +73,7 @@ final class ReplicasSetCommand implements Callable<Integer> {
     if (copies < 1 || copies > 7) {
       throw new CommandFailure("the number of replicas must be 1 to 7, not " + copies);
     }
-    warning(copies).ifPresent(System.err::println);
+
     Path real = path.toRealPath();
     if (!Files.isDirectory(real) && !Files.isRegularFile(real)) {
       throw new CommandFailure(path + " is neither a regular file nor a directory");
@@ -86,10 +85,10 @@ final class ReplicasSetCommand implements Callable<Integer> {
         TroupeVolume volume = troupe.await(troupe.client().openVolume(mount.volume()));
         VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(mount.volume()))) {
       Attributes top = mounted.in(troupe, volume);
-      requireProtocol(
-          troupe.await(troupe.client().status()),
-          top.isDirectory() ? Protocol.DIRECTORY_REPLICAS : Protocol.MOVES);
+      DirectoryView view = troupe.ask(troupe.client()::status);
+      requireProtocol(view, top.isDirectory() ? Protocol.DIRECTORY_REPLICAS : Protocol.MOVES);
       var unused = troupe.ask(() -> fs.prepareReplicas(copies)).orThrow();
+      FaultTolerance.warning(copies, view).ifPresent(System.err::println);
       if (!top.isDirectory()) {
         begin(fs, top.inode(), real.toString());
       } else if (recursive) {
@@ -203,14 +202,5 @@ final class ReplicasSetCommand implements Callable<Integer> {
 
   static String failures(long count) {
     return count == 0 ? "" : "; " + count + " failed: run the command again to retry";
-  }
-
-  /** Users who ask for a second replica usually expect to survive the loss of one. */
-  static Optional<String> warning(int copies) {
-    return copies == 2
-        ? Optional.of(
-            "2 replicas need both OSDs online: if one is lost, the data stays unavailable"
-                + " although the other has a copy. 3 replicas tolerate the loss of one OSD")
-        : Optional.empty();
   }
 }

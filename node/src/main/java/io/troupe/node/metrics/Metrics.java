@@ -151,6 +151,7 @@ public final class Metrics implements AutoCloseable {
               MissingReplicas missing =
                   new MissingReplicas(sources.cluster().get(), sources.partitions().get());
               c.call((double) missing.data(), "data");
+              c.call((double) missing.witnesses(), "witness");
               c.call((double) missing.metadata(), "metadata");
               c.call((double) missing.dir(), "dir");
             })

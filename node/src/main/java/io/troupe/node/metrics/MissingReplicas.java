@@ -24,8 +24,16 @@ final class MissingReplicas {
   long data() {
     return view.sets().stream()
         .filter(set -> !set.begins())
-        .mapToLong(set -> missing(set.keepers(), report(OsdSet.log(set.number()))))
+        .mapToLong(
+            set ->
+                set.replicas().size()
+                    - view.completeReplicas(set, report(OsdSet.log(set.number()))))
+        .filter(missing -> missing > 0)
         .sum();
+  }
+
+  long witnesses() {
+    return view.sets().stream().filter(view::lacksWitness).count();
   }
 
   long metadata() {

@@ -61,6 +61,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -522,11 +523,11 @@ public final class NodeRuntime implements AutoCloseable {
     try {
       await(
           client()
+              .admin()
               .createVolume(
                   name,
-                  new VolumePolicy(striping, 0755, user.uid(), user.gid())
-                      .withReplicas(c.getInt("replicas")),
-                  c.getInt("metadata-replicas"),
+                  new VolumePolicy(striping, 0755, user.uid(), user.gid()),
+                  OptionalInt.empty(),
                   c.getInt("partitions")));
     } catch (FsException e) {
       if (e.errno() != Errno.EEXIST) {

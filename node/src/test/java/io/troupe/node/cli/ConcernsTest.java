@@ -311,7 +311,8 @@ class ConcernsTest {
                 new OsdSet(2, PartitionRecord.first(List.of(node(1), node(2))))));
 
     assertThat(Concerns.of(view, List.of(served(1, 1, new MemberStatus(node(3), true, 45)))))
-        .singleElement()
+        .anyMatch(line -> line.startsWith("no witness is online in 1 of 2"))
+        .first()
         .asString()
         .contains("in 1 of 2 replica sets", "one more OSD failure may make 1 of them unavailable");
   }
@@ -337,20 +338,24 @@ class ConcernsTest {
                 Copies.of(view, List.of(served(1, 1, new MemberStatus(node(4), false, 50, 100))))
                     .json()))
         .isEqualTo(
-            "{\"degraded\":true,\"endangered\":3,\"incomplete\":3,\"secondsLeft\":300,\"sets\":3}");
+            "{\"degraded\":true,\"endangered\":3,\"incomplete\":3,\"secondsLeft\":300,\"sets\":3,"
+                + "\"withoutWitness\":0}");
   }
 
   @Test
   void tellsOfCopiesThatOneFailureTakesTogether() {
-    OsdSet set = new OsdSet(1, PartitionRecord.first(List.of(node(1), node(2))));
+    OsdSet set =
+        new OsdSet(
+            1, PartitionRecord.first(List.of(node(1), node(2), node(3))), false, List.of(node(3)));
+    ServiceStatus witness = osd(3, "c", "z");
 
-    assertThat(of(List.of(osd(1, "a", "x"), osd(2, "a", "x")), set))
+    assertThat(of(List.of(osd(1, "a", "x"), osd(2, "a", "x"), witness), set))
         .containsExactly("replicas share a host in 1 of 1 replica sets: start OSDs on other hosts");
-    assertThat(of(List.of(osd(1, "a", "x"), osd(2, "b", "x")), set))
+    assertThat(of(List.of(osd(1, "a", "x"), osd(2, "b", "x"), witness), set))
         .singleElement()
         .asString()
         .contains("share a zone");
-    assertThat(of(List.of(osd(1, "a", "x"), osd(2, "b", "y")), set)).isEmpty();
+    assertThat(of(List.of(osd(1, "a", "x"), osd(2, "b", "y"), witness), set)).isEmpty();
   }
 
   @Test
@@ -380,14 +385,6 @@ class ConcernsTest {
     assertThat(of(List.of(osd(1, "a", ""), away), two))
         .contains("node b:2 is offline, and data is unavailable: restart it")
         .noneMatch(c -> c.contains("osd remove " + node(2)) || c.contains("decommission"));
-  }
-
-  @Test
-  void replicasSetWarnsAboutTwoReplicas() {
-    assertThat(ReplicasSetCommand.warning(2))
-        .hasValueSatisfying(w -> assertThat(w).contains("unavailable", "3 replicas"));
-    assertThat(ReplicasSetCommand.warning(1)).isEmpty();
-    assertThat(ReplicasSetCommand.warning(3)).isEmpty();
   }
 
   private static List<String> of(

@@ -3,10 +3,10 @@ package io.troupe.node.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import com.typesafe.config.Config;
-import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
@@ -16,10 +16,8 @@ import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumePolicy;
-import io.troupe.node.config.Configuration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.LongStream;
@@ -65,25 +63,28 @@ final class MakeVolumeCommandTest {
     for (int n = 1; n <= mrcs; n++) {
       NodeId node = new NodeId(new UUID(0, n));
       String address = "h" + (n % hosts) + ":" + n;
-      var service = new ServiceRecord(node, List.of(Role.MRC), address, Optional.empty(), 1, 1);
+      var service =
+          new ServiceRecord(node, List.of(Role.MRC, Role.OSD), address, Optional.empty(), 1, 1);
       services.add(new ServiceStatus(service, true, 0));
     }
     Optional<PartitionRecord> dir = dirs == 1 ? Optional.empty() : volume(1, dirs).partition(0);
     return new DirectoryView(ViewVersion.NONE, services, List.of(), dir, 1, List.of());
   }
 
-  private static int metadataReplicas(Map<String, String> settings, int replicas, int mrcs) {
-    Config config = Configuration.load(Optional.empty(), settings, ConfigFactory.empty());
-    return MakeVolumeCommand.defaultMetadataReplicas(config, replicas, cluster(mrcs, 1, 1));
-  }
+  @Test
+  void twoReplicasSurviveALossOnlyWithAWitness() {
+    DirectoryView three = cluster(3, 3, 3);
+    PartitionRecord all = three.keepers().orElseThrow();
+    List<OsdSet> sets = List.of(new OsdSet(1, all, false, List.of(all.members().getLast())));
+    var view =
+        new DirectoryView(
+            ViewVersion.NONE, three.services(), List.of(), three.keepers(), Protocol.NEWEST, sets);
 
-  @ParameterizedTest
-  @CsvSource({"3, 5, 3", "3, 2, 1", "3, 0, 1", "1, 3, 1", "2, 3, 3", "2, 2, 1", "5, 4, 3"})
-  void metadataReplicasFollowDataReplicasUnlessSet(int replicas, int mrcs, int expected) {
-    Map<String, String> one = Map.of("troupe.volume.metadata-replicas", "1");
-
-    assertThat(metadataReplicas(Map.of(), replicas, mrcs)).isEqualTo(expected);
-    assertThat(metadataReplicas(one, replicas, mrcs)).isOne();
+    assertThat(FaultTolerance.of(volume(2, 3), view))
+        .endsWith("any 1 node (replicas: data 2 and a witness, metadata 3, DIR 3)");
+    assertThat(FaultTolerance.warning(2, view)).isEmpty();
+    assertThat(FaultTolerance.warning(2, cluster(2, 1, 2)).orElseThrow()).contains("third node");
+    assertThat(FaultTolerance.warning(1, cluster(2, 1, 2))).isEmpty();
   }
 
   @ParameterizedTest
@@ -91,11 +92,10 @@ final class MakeVolumeCommandTest {
     "5, 5, 5, 5, 'any 2 nodes (replicas: data 5, metadata 5, DIR 5)'",
     "5, 4, 5, 5, 'any 1 node (replicas: data 5, metadata 4, DIR 5)'",
     "3, 3, 3, 1, 'share a host and can fail together'",
-    "2, 3, 3, 5, 'data 2, metadata 3, DIR 3); that takes 3 of each'",
-    "3, 3, 1, 5, 'data 3, metadata 3, DIR 1); that takes 3 of each'",
+    "2, 3, 3, 5, 'unavailable if either is lost: upgrade all nodes'",
+    "3, 3, 1, 5, 'takes 3 DIR replicas (replicas: data 3, metadata 3, DIR 1)'",
   })
   void saysWhatTheVolumeSurvives(int data, int metadata, int dirs, int hosts, String end) {
-    assertThat(MakeVolumeCommand.faultTolerance(volume(data, metadata), cluster(5, dirs, hosts)))
-        .endsWith(end);
+    assertThat(FaultTolerance.of(volume(data, metadata), cluster(5, dirs, hosts))).endsWith(end);
   }
 }

@@ -64,7 +64,17 @@ final class ClusterTest {
     TroupeProcess make =
         TroupeProcess.start(
             "volume wide",
-            List.of("mkvol", "wide", "--object-size", "64KiB", "--width", "3", "--node", seed));
+            List.of(
+                "mkvol",
+                "wide",
+                "--object-size",
+                "64KiB",
+                "--width",
+                "3",
+                "--replicas",
+                "1",
+                "--node",
+                seed));
     make.close();
     String[] asGateway = {
       "-Dtroupe.gateway.content-timeout=6s", "--seed", seed, "--mount", "wide=" + mount

@@ -95,7 +95,7 @@ final class DrainedOsdTest {
     TroupeProcess leaves = osds(4).getFirst();
     String uuid = leaves.readyLine().split(" ", -1)[1];
     verb("volume safe", "mkvol", "safe", "--replicas", "3");
-    verb("volume plain", "mkvol", "plain");
+    verb("volume plain", "mkvol", "plain", "--replicas", "1");
     try (TroupeClient troupe =
         TroupeClient.connect(
             head, Configuration.load(Optional.empty(), Map.of(), ConfigFactory.empty()))) {

@@ -13,6 +13,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.client.TroupeClient;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.node.config.Configuration;
@@ -122,8 +123,9 @@ final class LostMrcTest {
     NodeId a = idOf(first);
     try (TroupeClient troupe = connected(seed)) {
       // New volumes go to the MRC that has the fewest.
-      VolumeRecord one = await(troupe.createVolume("one", new StripingPolicy(1 << 20, 1)));
-      VolumeRecord two = await(troupe.createVolume("two", new StripingPolicy(1 << 20, 1)));
+      var policy = new VolumePolicy(new StripingPolicy(1 << 20, 1), 0755, 0, 0).withReplicas(1);
+      VolumeRecord one = await(troupe.createVolume("one", policy, 1));
+      VolumeRecord two = await(troupe.createVolume("two", policy, 1));
       String name = one.members().contains(a) ? one.name() : two.name();
       TroupeVolume volume = await(troupe.openVolume(name));
       for (int i = 0; i < DIRECTORIES; i++) {

@@ -46,7 +46,7 @@ final class MovedFileTest {
       TroupeProcess first = cluster.osd(OWN_PROCESS, 1);
       cluster.osd(TEST_JVM, 2);
       cluster.osd(TEST_JVM, 3);
-      cluster.verb("volume plain", "mkvol", "plain");
+      cluster.verb("volume plain", "mkvol", "plain", "--replicas", "1");
       try (TroupeClient troupe = cluster.connect();
           TroupeVolume volume = troupe.openVolume("plain").toCompletableFuture().join()) {
         SyncedWrites application = new SyncedWrites(volume);
@@ -76,7 +76,7 @@ final class MovedFileTest {
   void anOsdThatIsKilledInTheMiddleGoesOnWhenItIsBack() throws Exception {
     try (ContentCluster cluster = new ContentCluster(dir)) {
       TroupeProcess from = cluster.osd(OWN_PROCESS, 1);
-      cluster.verb("volume plain", "mkvol", "plain");
+      cluster.verb("volume plain", "mkvol", "plain", "--replicas", "1");
       try (TroupeClient troupe = cluster.connect();
           TroupeVolume volume = troupe.openVolume("plain").toCompletableFuture().join()) {
         byte[] content = new byte[MIB];

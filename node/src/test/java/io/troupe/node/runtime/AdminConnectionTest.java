@@ -50,11 +50,12 @@ final class AdminConnectionTest {
                 node.address().replace("127.0.0.1", "localhost"),
                 NO_ACTOR_SYSTEM.withFallback(config))) {
       VolumePolicy policy = new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
-      admin.createVolume("v", policy, 1, 1).toCompletableFuture().get();
+      VolumeRecord volume = admin.createVolume("v", policy, 1, 1).toCompletableFuture().get();
 
       assertThat(admin.volumes().toCompletableFuture().get())
           .extracting(VolumeRecord::name)
           .containsExactly("v");
+      assertThat(admin.rootReplicas(volume).toCompletableFuture().get()).isOne();
     }
   }
 
