@@ -7,6 +7,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.file.ReplicasStatus;
+import io.troupe.actors.fs.NameText;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
@@ -15,6 +16,7 @@ import io.troupe.actors.volume.FilesFound;
 import io.troupe.actors.volume.NameFound;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.osd.names.DamagedFiles;
+import io.troupe.osd.names.NameSearch;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.Registry;
 import java.time.Duration;
@@ -28,6 +30,9 @@ import java.util.function.Supplier;
 public record ClusterMrcs(Entities entities, Registry registry, OsdId osd)
     implements Emptying.Mrcs, DamagedFiles.Mrcs {
   private static final Duration LIMIT = Duration.ofSeconds(20);
+
+  /** A search for a path may have to scan all names of a volume. */
+  private static final Duration SEARCH_LIMIT = Duration.ofSeconds(3);
 
   @Override
   public Optional<String> unable() {
@@ -54,6 +59,23 @@ public record ClusterMrcs(Entities entities, Registry registry, OsdId osd)
   @Override
   public Result<ReplicasStatus> move(FileId file) throws InterruptedException {
     return await(() -> entities.ask(file, r -> new FileCommand.MoveFrom(osd, r), LIMIT));
+  }
+
+  @Override
+  public String describe(FileId file) throws InterruptedException {
+    Optional<VolumeRecord> volume = volume(file.volume());
+    long deadline = System.nanoTime() + SEARCH_LIMIT.toNanos();
+    NameSearch.Mrcs limited =
+        (partition, inode, directory, cookie) ->
+            System.nanoTime() - deadline < 0
+                ? findName(partition, inode, directory, cookie)
+                : Result.failed(Errno.ETIMEDOUT, "the search takes too long");
+    if (volume.isPresent()
+        && new NameSearch(limited, volume.get()).pathOf(file.inode())
+            instanceof Result.Ok<String>(String path)) {
+      return NameText.quote(path) + " in volume " + volume.get().name();
+    }
+    return "file " + file;
   }
 
   @Override

@@ -60,6 +60,9 @@ public final class Emptying {
 
     /** Has one of them moved, and tells how far that is. */
     Result<ReplicasStatus> move(FileId file) throws InterruptedException;
+
+    /** The file's volume and path, or its id if the path cannot be found quickly. */
+    String describe(FileId file) throws InterruptedException;
   }
 
   /**
@@ -78,6 +81,9 @@ public final class Emptying {
     private long moved;
     private Optional<String> cause = Optional.empty();
 
+    /** The file that the cause belongs to. */
+    private Optional<FileId> blocked = Optional.empty();
+
     synchronized void found(int files) {
       found += files;
     }
@@ -93,8 +99,18 @@ public final class Emptying {
       cause = cause.or(() -> Optional.of(why.detail()));
     }
 
-    synchronized State state() {
-      return new State(found == 0 && cause.isEmpty(), moved == 0 ? cause : Optional.empty());
+    synchronized void failed(FileId file, Result.Failed<?> why) {
+      blocked = cause.isEmpty() ? Optional.of(file) : blocked;
+      failed("file=" + file, why);
+    }
+
+    /** To be called when all moves of the round have ended. */
+    synchronized State state(Mrcs mrcs) throws InterruptedException {
+      if (moved > 0 || cause.isEmpty()) {
+        return new State(found == 0, Optional.empty());
+      }
+      String file = blocked.isPresent() ? mrcs.describe(blocked.get()) + ": " : "";
+      return new State(false, Optional.of(file + cause.get()));
     }
   }
 
@@ -171,7 +187,8 @@ public final class Emptying {
         move(partition, round, free);
       }
       free.acquire(FILES_AT_ONCE);
-      state = isWanted ? round.state() : State.BEGUN;
+      State outcome = round.state(mrcs);
+      state = isWanted ? outcome : State.BEGUN;
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
@@ -222,7 +239,7 @@ public final class Emptying {
     try {
       Optional<Result.Failed<ReplicasStatus>> failure = move(file);
       if (failure.isPresent()) {
-        round.failed("file=" + file, failure.get());
+        round.failed(file, failure.get());
       } else {
         round.moved();
       }

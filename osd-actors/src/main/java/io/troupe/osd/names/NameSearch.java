@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
  * Finds out by which path a file can be reached. No record of a file says so, since it may have
  * several names: MRCs look through those of a partition, a step at a time.
  */
-final class NameSearch {
+public final class NameSearch {
   /** Deeper ones are told from there on. */
   private static final int MOST_DIRECTORIES = 100;
 
@@ -26,7 +26,7 @@ final class NameSearch {
   private static final int REST = 4;
 
   /** Whom it asks. */
-  interface Mrcs {
+  public interface Mrcs {
     Result<NameFound> findName(PartitionId partition, long inode, long directory, long cookie)
         throws InterruptedException;
   }
@@ -36,13 +36,13 @@ final class NameSearch {
   private final Mrcs mrcs;
   private final VolumeRecord volume;
 
-  NameSearch(Mrcs mrcs, VolumeRecord volume) {
+  public NameSearch(Mrcs mrcs, VolumeRecord volume) {
     this.mrcs = mrcs;
     this.volume = volume;
   }
 
   /** From the volume's root; ENOENT where the file has no name. */
-  Result<String> pathOf(long inode) throws InterruptedException {
+  public Result<String> pathOf(long inode) throws InterruptedException {
     String path = "";
     long at = inode;
     for (int i = 0; i < MOST_DIRECTORIES && at != FileId.ROOT_INODE; i++) {

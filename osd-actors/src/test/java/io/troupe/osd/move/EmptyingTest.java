@@ -44,6 +44,11 @@ final class EmptyingTest {
     }
 
     @Override
+    public String describe(FileId file) {
+      return "/file" + file.inode();
+    }
+
+    @Override
     public List<PartitionId> partitions() {
       known.clear();
       return List.of(new PartitionId(VOLUME, 0), new PartitionId(VOLUME, 1));
@@ -149,7 +154,7 @@ final class EmptyingTest {
           return emptying.stays().isPresent();
         });
 
-    assertThat(emptying.stays()).hasValue("a block is damaged");
+    assertThat(emptying.stays()).hasValue("/file2: a block is damaged");
     assertThat(emptying.isDone()).isFalse();
     assertThat(mrcs.files).containsExactly(2L);
   }
