@@ -5,8 +5,8 @@ package io.troupe.actors.file;
  *
  * @param parts that the file has, one for each OSD that it is striped over
  * @param done those that are where they are to be
- * @param copiedBytes of the part that is under way, or was just before; what is written meanwhile
- *     is copied again
+ * @param copiedBytes of the part that is under way, or was just before; mirrored writes do not
+ *     count, and the number starts from 0 again if an OSD restarts
  */
 public record ReplicasStatus(int parts, int done, long copiedBytes) {
   /** The same, where nothing of the next part is copied yet. */

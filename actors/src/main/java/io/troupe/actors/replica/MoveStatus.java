@@ -8,6 +8,6 @@ import java.util.Optional;
  *
  * @param to empty where the content stays
  * @param moved the other one has it
- * @param copiedBytes since the move was asked for; what is written meanwhile is copied again
+ * @param copiedBytes of the existing data, in the current attempt; mirrored writes do not count
  */
 public record MoveStatus(Optional<OsdId> to, boolean moved, long copiedBytes) {}

@@ -125,8 +125,9 @@ final class ReplicasSetCommand implements Callable<Integer> {
     AtomicLong before = new AtomicLong();
     Consumer<ReplicasStatus> progress =
         now -> {
-          copiedBytes.addAndGet(
-              Math.max(0, now.copiedBytes() - before.getAndSet(now.copiedBytes())));
+          long gain = now.copiedBytes() - before.getAndSet(now.copiedBytes());
+          // The count drops when a move restarts, which undoes progress, and between two parts.
+          copiedBytes.addAndGet(now.done() == 0 ? gain : Math.max(0, gain));
           show();
         };
     var unused =

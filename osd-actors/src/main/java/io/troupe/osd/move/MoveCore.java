@@ -2,33 +2,32 @@ package io.troupe.osd.move;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.FormerOsd;
 import io.troupe.actors.replica.Synced;
 import io.troupe.actors.stream.Tail;
-import io.troupe.osd.store.Content;
 import io.troupe.osd.store.Residence;
-import io.troupe.osd.store.StoreFailure;
 import java.time.Duration;
+import java.util.BitSet;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
- * How a file's content gets from this OSD to another one. All objects are copied, then those that
- * were written meanwhile, in rounds; the last round, when little is left, while writes wait for a
- * moment. When the other one has synced, one commit here is the moment of change. Before it a
- * failure means that the move is begun anew, under a new number; behind it this OSD says to whom
- * asks where the content is, until the MRC knows and nobody asks any more.
+ * Moves a file's data from this OSD to another one. A {@link Mirror} brings the target up to date,
+ * and one commit here then switches ownership. If either OSD loses state before the switch, the
+ * move restarts under a new number; if it makes no progress, it is aborted. After the switch this
+ * OSD redirects clients, until the MRC knows the new location and no client uses the old one.
  *
  * <p>It follows from what it is told alone: no thread, clock, actor or I/O. Answers to questions of
  * before are known by their tickets.
  */
 public final class MoveCore {
   /** What it needs done. Nothing of it calls back before it returns. */
-  public interface Surroundings {
+  public interface Surroundings extends Cursor.Listing {
     /** Commits whose the content is; {@link #noted} or {@link #notCommitted} follows. */
     void note(Residence next);
 
@@ -38,10 +37,18 @@ public final class MoveCore {
     /** Forgets that the file was ever here; {@link #deleted} or {@link #notCommitted} follows. */
     void forget();
 
-    Content.Listed list(long first) throws StoreFailure;
+    /** Whether {@link #copy} may be called now; {@link #advance} follows when that changes. */
+    boolean mayRead();
 
-    /** Copies an object as it is; {@link #copied} follows. */
-    void copy(long ticket, OsdId to, int number, long object);
+    /**
+     * Sends the current state of an object; {@link #copied} follows.
+     *
+     * @param changed the blocks to send, holes included; empty for all allocated blocks
+     */
+    void copy(long ticket, Residence.Goes target, long object, Optional<BitSet> changed);
+
+    /** Charges copied bytes to the OSD's rate limit; {@link #paced} follows when it allows more. */
+    void pace(long ticket, long bytes);
 
     /** {@link #answered} follows. */
     void ask(long ticket, Question question);
@@ -70,14 +77,11 @@ public final class MoveCore {
   /** An answer of the MRC: the file is open since before it knew. */
   public static final long OPEN = 1;
 
-  /** Objects that are copied at a time: each takes memory of its size. */
-  static final int COPIES_AT_ONCE = 4;
+  /** Outlasts a failover of the target, and ends before a drain stops waiting for the file. */
+  private static final Duration MAX_WITHOUT_PROGRESS = Duration.ofSeconds(50);
 
-  /** Clients wait longer before they call it a failure. */
-  private static final Duration HOLD = Duration.ofSeconds(3);
-
-  /** Between two times that writes wait. */
-  private static final Duration LET_GO = Duration.ofSeconds(1);
+  private static final int MAX_RESTARTS = 5;
+  private static final String NO_REPLY = "the target does not reply";
 
   private static final Duration FIRST_PAUSE = Duration.ofMillis(200);
   private static final Duration LONGEST_PAUSE = Duration.ofSeconds(3);
@@ -93,7 +97,6 @@ public final class MoveCore {
     NOTING,
     RECEIVING,
     COPYING,
-    SYNCING,
     LEAVING,
     KEEPING,
     TELLING,
@@ -120,21 +123,18 @@ public final class MoveCore {
   /** Of the question that is open. */
   private long asked;
 
-  /** Of the copies of this attempt. */
-  private long attempt;
+  /** The current attempt, in the phases RECEIVING, COPYING and LEAVING. */
+  private @Nullable Mirror mirror;
 
-  /** That has all copies of this attempt; empty until there is one. */
-  private OptionalLong targetIncarnation = OptionalLong.empty();
-
-  private final Rounds rounds = new Rounds();
-  private int copies;
-  private boolean held;
+  private Duration withoutProgress = Duration.ZERO;
+  private String delayCause = NO_REPLY;
+  private int restarts;
 
   /** The other one has heard that the content is its own. */
   private boolean kept;
 
-  /** The other one does not answer, or writes have their turn: copies wait for {@link #due}. */
-  private boolean waits;
+  /** Why the move was aborted, until the target has discarded its copy. */
+  private Optional<Result.Failed<Long>> aborting = Optional.empty();
 
   private long copiedBytes;
   private Optional<Result.Failed<Long>> failure = Optional.empty();
@@ -160,7 +160,6 @@ public final class MoveCore {
   /** The content is to go there. Where it is on its way that is not changed. */
   public void move(OsdId to) {
     if (phase == Phase.IDLE && around.residence() instanceof Residence.Here && !ended) {
-      copiedBytes = 0;
       failure = Optional.empty();
       start(to);
     }
@@ -181,40 +180,54 @@ public final class MoveCore {
     return kept && around.residence() instanceof Residence.Gone;
   }
 
+  /** What the current attempt has copied of the existing data, without mirrored changes. */
   public long copiedBytes() {
     return copiedBytes;
   }
 
-  /** Why the last move came to nothing; told once. */
+  /** Why the last move was aborted. Reported once, and for as long as no new move can start. */
   public Optional<Result.Failed<Long>> takeFailure() {
-    Optional<Result.Failed<Long>> told = failure;
+    Optional<Result.Failed<Long>> told = failure.or(() -> aborting);
     failure = Optional.empty();
     return told;
   }
 
   /** Whether writes have to wait. */
   public boolean holdsWrites() {
-    return held && rules.keep(Rules.Rule.HOLD_WRITES);
+    return mirror != null && mirror.holdsWrites();
   }
 
-  /** An object was written. */
-  public void written(long object) {
-    boolean counts = phase == Phase.COPYING || phase == Phase.SYNCING || phase == Phase.RECEIVING;
-    if (counts && rules.keep(Rules.Rule.COPY_WHAT_CHANGES)) {
-      rounds.written(object);
+  /** Whether truncates have to wait. */
+  public boolean holdsTruncates() {
+    return mirror != null && mirror.holdsTruncates();
+  }
+
+  /** A range is about to be written or punched. */
+  public void written(long object, int offset, int length) {
+    if (mirror != null && rules.keep(Rules.Rule.COPY_WHAT_CHANGES)) {
+      mirror.written(object, offset, length);
     }
   }
 
-  /** The file has another epoch. A change that was asked for and not begun is none any more. */
-  public void truncated() {
-    boolean isCopied =
-        switch (phase) {
-          case RECEIVING, COPYING, SYNCING, LEAVING -> true;
-          case IDLE, NOTING, KEEPING, TELLING, NOTING_THAT, FORGETTING -> false;
-          case DISCARDING, ENDING, DELETING, RESTING -> false;
-        };
-    if (isCopied && rules.keep(Rules.Rule.BEGIN_ANEW_AFTER_TRUNCATES)) {
-      again();
+  /** A truncate was committed. It cancels a switch that was requested and has not begun. */
+  public void truncated(int epoch, long sizeBytes, ReplicaLocation location) {
+    Mirror current = mirror;
+    if (current != null) {
+      if (phase == Phase.LEAVING) {
+        enter(Phase.COPYING);
+      }
+      current.truncated(new Question.Truncate(target().orElseThrow(), epoch, sizeBytes, location));
+    }
+  }
+
+  public boolean isCopying() {
+    return phase == Phase.COPYING;
+  }
+
+  /** Sends what can be sent now. The Replica calls this after it has run requests. */
+  public void advance() {
+    if (mirror != null && phase == Phase.COPYING) {
+      mirror.advance();
     }
   }
 
@@ -231,8 +244,7 @@ public final class MoveCore {
     if (phase == Phase.DELETING) {
       return false;
     }
-    release();
-    forgetCopies();
+    mirror = null;
     phase = Phase.DELETING;
     ask(
         around.residence() instanceof Residence.Gone
@@ -243,25 +255,28 @@ public final class MoveCore {
 
   /** It was deleted, or nothing is left to be told of it. */
   public void deleted() {
-    forgetCopies();
+    mirror = null;
+    aborting = Optional.empty();
+    resetAttempts();
     phase = Phase.IDLE;
   }
 
   /** The Replica is about to stop: nothing new is begun. The next one goes on. */
   public void stop() {
     ended = true;
-    release();
+    mirror = null;
   }
 
   // ---- commits
 
   /** The record says whose the content is. */
   public void noted() {
-    if (phase == Phase.NOTING && around.residence() instanceof Residence.Goes g) {
-      phase = Phase.RECEIVING;
-      forgetCopies();
+    if (phase == Phase.NOTING && !ended && around.residence() instanceof Residence.Goes g) {
+      mirror = new Mirror(around, new MirrorOwner(), rules, ++tickets, g);
+      enter(Phase.RECEIVING);
       ask(new Question.Receive(g.to(), g.number(), around.truncateEpoch()));
     } else if (phase == Phase.ENDING) {
+      aborting = Optional.empty();
       phase = Phase.IDLE;
     } else if (phase == Phase.NOTING_THAT) {
       rest(this::tell);
@@ -270,7 +285,7 @@ public final class MoveCore {
 
   /** The change is made. */
   public void left(Residence.Gone where) {
-    release();
+    mirror = null;
     keep(where);
   }
 
@@ -281,10 +296,10 @@ public final class MoveCore {
 
   /** The index has refused a commit for now. */
   public void notCommitted() {
-    if (phase == Phase.LEAVING) {
-      release();
-      phase = Phase.COPYING;
-      waitABit();
+    if (phase == Phase.LEAVING && mirror != null) {
+      mirror.resume();
+      delayCause = "the source's index is full or overloaded";
+      enter(Phase.COPYING);
     } else {
       rest(next);
     }
@@ -293,23 +308,47 @@ public final class MoveCore {
   // ---- copying
 
   private void start(OsdId to) {
+    aborting = Optional.empty();
+    copiedBytes = 0;
     phase = Phase.NOTING;
     next = () -> start(to);
     around.note(new Residence.Goes(around.residence().number() + 1, to));
   }
 
-  private void forgetCopies() {
-    attempt = ++tickets;
-    targetIncarnation = OptionalLong.empty();
-    rounds.beginAnew();
-    copies = 0;
-    waits = false;
+  /** Enters a phase in which the timer ticks. */
+  private void enter(Phase ticking) {
+    phase = ticking;
+    around.wakeAfter(Mirror.TICK);
   }
 
-  /** What was copied does not count. */
-  private void again() {
-    release();
-    forgetCopies();
+  private void resetAttempts() {
+    restarts = 0;
+    noteProgress();
+  }
+
+  private void noteProgress() {
+    withoutProgress = Duration.ZERO;
+    delayCause = NO_REPLY;
+  }
+
+  /** Aborts the move if it has now been without progress for too long. */
+  private boolean timesOutAfter(Duration waited) {
+    withoutProgress = withoutProgress.plus(waited);
+    if (withoutProgress.compareTo(MAX_WITHOUT_PROGRESS) <= 0) {
+      return false;
+    }
+    String cause = "no progress for " + MAX_WITHOUT_PROGRESS.toSeconds() + " s: " + delayCause;
+    giveUp(new Result.Failed<>(Errno.EIO, cause)); // callers would retry ETIMEDOUT silently
+    return true;
+  }
+
+  /** Starts a new attempt after a pause. */
+  private void again(String cause) {
+    mirror = null;
+    delayCause = cause;
+    if (timesOutAfter(pause)) {
+      return;
+    }
     OsdId to = target().orElseThrow();
     rest(() -> start(to));
   }
@@ -335,110 +374,71 @@ public final class MoveCore {
     }
     if (phase == Phase.RESTING) {
       next.run();
-    } else if (waits) {
-      waits = false;
-      go();
-    } else if (held && (phase == Phase.COPYING || phase == Phase.SYNCING)) {
-      release(); // it takes too long for those who write
-      phase = Phase.COPYING;
-      asked = ++tickets;
-      waits = true;
-      around.wakeAfter(LET_GO);
-    }
-  }
-
-  private void hold() {
-    held = true;
-    around.wakeAfter(HOLD);
-  }
-
-  private void release() {
-    held = false;
-  }
-
-  private void waitABit() {
-    release();
-    waits = true;
-    around.wakeAfter(pause);
-    pause = longer(pause, LONGEST_PAUSE);
-  }
-
-  private void go() {
-    while (phase == Phase.COPYING && !waits && !ended && copies < COPIES_AT_ONCE) {
-      if (rounds.hasNext()) {
-        copies++;
-        Residence.Goes to = (Residence.Goes) around.residence();
-        around.copy(attempt, to.to(), to.number(), rounds.next());
-      } else if (!rounds.isListed()) {
-        list();
-      } else if (copies > 0) {
-        return;
-      } else {
-        roundEnds();
+    } else if (mirror != null && phase != Phase.LEAVING) {
+      mirror.tick();
+      if (!timesOutAfter(Mirror.TICK)) {
+        around.wakeAfter(Mirror.TICK);
+        advance();
       }
-    }
-  }
-
-  private void list() {
-    try {
-      rounds.listed(around.list(rounds.unlisted()));
-    } catch (StoreFailure e) {
-      giveUp(new Result.Failed<>(e.errno(), e.detail()));
-    }
-  }
-
-  private void roundEnds() {
-    if (held && rounds.isNothingLeft()) {
-      phase = Phase.SYNCING;
-      if (rules.keep(Rules.Rule.SYNC_COPIES)) {
-        ask(new Question.Sync(target().orElseThrow()));
-      } else {
-        leave();
-      }
-      return;
-    }
-    boolean isShort = rounds.beginNext();
-    if (isShort && !held) {
-      hold();
     }
   }
 
   /**
-   * The other OSD has answered to a copy.
+   * A transfer has ended.
    *
-   * @param result the incarnation that has it
+   * @param result the target's incarnation; EDQUOT if other moves hold all transfer buffers
    */
   public void copied(long ticket, long object, long bytes, Result<Long> result) {
-    if (ticket != attempt || ended) {
-      return;
-    }
-    copies--;
-    switch (result) {
-      case Result.Ok<Long>(Long incarnation) when isLost(incarnation) -> again();
-      case Result.Ok<Long> ok -> {
-        copiedBytes += bytes;
-        pause = FIRST_PAUSE;
-        go();
-      }
-      case Result.Failed<Long> f when f.errno() == Errno.ESTALE || f.errno() == Errno.EAGAIN ->
-          again();
-      case Result.Failed<Long> f when PASSES.contains(f.errno()) -> {
-        rounds.again(object);
-        if (!waits) {
-          waitABit();
-        }
-      }
-      case Result.Failed<Long> f -> giveUp(f);
+    Mirror current = mirror;
+    if (current != null && current.ticket() == ticket) {
+      current.copied(object, bytes, result);
+      copiedBytes = current.copiedBytes();
+      advance();
     }
   }
 
-  /** Whether the other one may have lost copies that it had not synced. */
-  private boolean isLost(long incarnation) {
-    if (targetIncarnation.isEmpty()) {
-      targetIncarnation = OptionalLong.of(incarnation);
+  /** The rate limit allows another transfer. */
+  public void paced(long ticket) {
+    if (mirror != null && mirror.ticket() == ticket) {
+      mirror.paced();
+      advance();
     }
-    return incarnation != targetIncarnation.getAsLong()
-        && rules.keep(Rules.Rule.COMPARE_INCARNATIONS);
+  }
+
+  private final class MirrorOwner implements Mirror.Owner {
+    @Override
+    public void ask(Question question) {
+      MoveCore.this.ask(question);
+    }
+
+    @Override
+    public void progressed() {
+      noteProgress();
+    }
+
+    @Override
+    public void delayed(String cause) {
+      delayCause = cause;
+    }
+
+    @Override
+    public void complete() {
+      leave();
+    }
+
+    @Override
+    public void restart(String cause) {
+      if (++restarts > MAX_RESTARTS) {
+        giveUp(new Result.Failed<>(Errno.EIO, restarts + " attempts have failed: " + cause));
+      } else {
+        again(cause);
+      }
+    }
+
+    @Override
+    public void abort(Result.Failed<Long> cause) {
+      giveUp(cause);
+    }
   }
 
   private void leave() {
@@ -450,9 +450,11 @@ public final class MoveCore {
 
   /** It cannot be done: who asks is told why. */
   private void giveUp(Result.Failed<Long> why) {
-    failure = Optional.of(why);
-    release();
-    forgetCopies();
+    String detail = "cannot move the data to OSD " + target().orElseThrow() + ": " + why.detail();
+    failure = Optional.of(new Result.Failed<>(why.errno(), detail));
+    aborting = failure;
+    mirror = null;
+    resetAttempts();
     discard();
   }
 
@@ -480,7 +482,10 @@ public final class MoveCore {
       return;
     }
     asked = ++tickets; // once
-    if (result instanceof Result.Ok<Long>(Long incarnation)) {
+    if (phase == Phase.COPYING && mirror != null) {
+      mirror.answered(result);
+      advance();
+    } else if (result instanceof Result.Ok<Long>(Long incarnation)) {
       pause = phase == Phase.TELLING ? pause : FIRST_PAUSE;
       succeeded(incarnation);
     } else if (result instanceof Result.Failed<Long> f) {
@@ -492,14 +497,8 @@ public final class MoveCore {
     switch (phase) {
       case RECEIVING -> {
         phase = Phase.COPYING;
-        go();
-      }
-      case SYNCING -> {
-        if (isLost(incarnation)) {
-          again();
-        } else {
-          leave();
-        }
+        noteProgress();
+        advance();
       }
       case KEEPING -> {
         kept = true;
@@ -525,19 +524,9 @@ public final class MoveCore {
     switch (phase) {
       case RECEIVING -> {
         if (passes) {
-          again();
+          again(f.detail());
         } else {
           giveUp(f);
-        }
-      }
-      case SYNCING -> {
-        if (f.errno() == Errno.ENOSPC) {
-          giveUp(f);
-        } else if (passes) { // what it loses until the next attempt its incarnation tells
-          phase = Phase.COPYING;
-          waitABit();
-        } else {
-          again(); // nobody knows what it has
         }
       }
       case KEEPING -> rest(this::begin);
@@ -603,7 +592,6 @@ public final class MoveCore {
   /** For people who look for what it waits for. */
   @Override
   public String toString() {
-    return "%s%s round %d, copying %d, to do %d"
-        .formatted(phase, held ? " (writes wait)" : "", rounds.done(), copies, rounds.todo());
+    return mirror == null ? phase.toString() : phase + ": " + mirror;
   }
 }

@@ -41,14 +41,10 @@ public final class Pace {
     bytesUnderWay -= bytes;
   }
 
-  /**
-   * How long to wait before so many bytes are sent.
-   *
-   * @param urgent they are sent at once, and others wait the longer
-   */
-  public synchronized Duration take(long bytes, boolean urgent, long now) {
+  /** Charges bytes that were sent, and returns how long their sender has to wait. */
+  public synchronized Duration take(long bytes, long now) {
     long begin = freeAt - now > 0 ? freeAt : now;
     freeAt = begin + (long) (bytes * nanosPerByte);
-    return urgent ? Duration.ZERO : Duration.ofNanos(begin - now);
+    return Duration.ofNanos(begin - now);
   }
 }

@@ -1,5 +1,6 @@
 package io.troupe.osd.move;
 
+import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.FormerOsd;
 import io.troupe.actors.replica.Synced;
@@ -10,8 +11,22 @@ import java.util.stream.Stream;
 
 /** What others are asked for a move. Each may arrive late, or twice. */
 public sealed interface Question {
+  /** The target of the move. */
+  OsdId to();
+
   /** The other OSD makes itself ready for copies. */
   record Receive(OsdId to, int number, int truncateEpoch) implements Question {}
+
+  /**
+   * The target applies a truncate exactly as the source did. A late or repeated one has no effect,
+   * because the target has reached its epoch by then.
+   */
+  record Truncate(OsdId to, int epoch, long sizeBytes, ReplicaLocation location)
+      implements Question {
+    long firstRemovedObject() {
+      return Math.ceilDiv(sizeBytes, location.striping().objectSizeBytes());
+    }
+  }
 
   /** It has all copies on its disk; answered with the incarnation that has them. */
   record Sync(OsdId to) implements Question {}

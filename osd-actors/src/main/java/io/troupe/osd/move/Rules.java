@@ -7,16 +7,24 @@ import java.util.Set;
 public record Rules(Set<Rule> kept) {
   /** One of them. */
   public enum Rule {
-    /** What is written while objects are copied is copied again. */
+    /** Writes and hole punches are mirrored to the target. */
     COPY_WHAT_CHANGES,
-    /** The last of it is copied while nothing can be written. */
+    /** Liveness: clients pause for the last sync. */
     HOLD_WRITES,
+    /** Liveness: clients cannot change the file faster than the target follows. */
+    THROTTLE_CLIENTS,
+    /** A sync allows the switch only if the file has not changed since it was sent. */
+    SYNC_AFTER_LAST_CHANGE,
     /** The other OSD has all of it on its disk before it serves. */
     SYNC_COPIES,
     /** Where the other one may have lost copies it gets all of them again. */
     COMPARE_INCARNATIONS,
     /** What a truncate cuts off may have been copied. */
-    BEGIN_ANEW_AFTER_TRUNCATES,
+    MIRROR_TRUNCATES,
+    /** Data written after a truncate reaches the target after that truncate. */
+    TRUNCATE_FIRST,
+    /** Blocks that a truncate frees during a read would look damaged. */
+    NO_READS_BESIDE_TRUNCATES,
     /** A copy that comes late, of an earlier attempt, is older than what is there. */
     NUMBER_ATTEMPTS,
     /** What an earlier attempt has left is none of the file. */

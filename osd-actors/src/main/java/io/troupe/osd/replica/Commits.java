@@ -325,8 +325,9 @@ final class Commits {
     if (failure == null) {
       objects.committed();
       busyTries = 0;
-      if (objects.truncateEpoch() != epoch) {
-        moving.truncated();
+      if (objects.truncateEpoch() != epoch
+          && done instanceof Commit.Cut(ReplicaRequest.Truncate truncate)) {
+        moving.truncated(truncate);
       }
       succeeded(done);
     } else if (rootOf(failure) instanceof StoreException e

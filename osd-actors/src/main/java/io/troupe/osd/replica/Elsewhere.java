@@ -1,5 +1,6 @@
 package io.troupe.osd.replica;
 
+import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Done;
@@ -18,7 +19,7 @@ import io.troupe.actors.stream.Transfer;
 import io.troupe.osd.move.MoveCore;
 import io.troupe.osd.move.Pace;
 import io.troupe.osd.move.Question;
-import io.troupe.osd.store.Extract;
+import io.troupe.osd.store.ObjectExport;
 import io.troupe.osd.store.Residence;
 import io.troupe.osd.store.StoreFailure;
 import io.troupe.sharding.Entities;
@@ -26,6 +27,7 @@ import io.troupe.sharding.Registry;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -161,14 +163,14 @@ public final class Elsewhere {
    * @param done is told the incarnation that has it
    */
   void copy(FileId file, Others.Copy copy, Executor disk, Runnable read, Copied done) {
-    long room = copy.parts().stream().mapToLong(Extract::length).sum();
+    long room = copy.sizeBytes();
     if (!pace.enter(room, copy.urgent())) {
       read.run();
       done.by(
           copy.ticket(),
           copy.object(),
           0,
-          Result.failed(Errno.EBUSY, "others are copied just now"));
+          Result.failed(Errno.EDQUOT, "other moves hold all transfer buffers"));
       return;
     }
     disk.execute(
@@ -176,16 +178,7 @@ public final class Elsewhere {
           Arena arena = Arena.ofShared();
           CompletionStage<Result<Long>> sent;
           try {
-            if (copy.failure().isPresent()) {
-              throw copy.failure().get();
-            }
-            MemorySegment all = arena.allocate(Math.max(1, room), 4096);
-            long at = 0;
-            for (Extract part : copy.parts()) {
-              MemorySegment ignored = part.read(all.asSlice(at, part.length())); // whole blocks
-              at += part.length();
-            }
-            sent = later(room, copy.urgent()).thenCompose(waited -> send(file, copy, all));
+            sent = send(file, copy, copy.read(arena.allocate(Math.max(1, room), 4096)));
           } catch (StoreFailure e) {
             sent = CompletableFuture.completedFuture(Result.failed(e.errno(), e.detail()));
           } finally {
@@ -207,38 +200,38 @@ public final class Elsewhere {
     void by(long ticket, long object, long bytes, Result<Long> incarnation);
   }
 
-  private CompletionStage<Done> later(long bytes, boolean urgent) {
-    Duration wait = pace.take(bytes, urgent, System.nanoTime());
+  /** Charges copied bytes to the rate limit, and completes when it allows more. */
+  CompletionStage<Done> pace(long bytes) {
+    Duration wait = pace.take(bytes, System.nanoTime());
     return new CompletableFuture<Done>()
         .completeOnTimeout(Done.DONE, wait.toNanos(), TimeUnit.NANOSECONDS);
   }
 
   /** All parts at a time; the first failure is the outcome, and so are two incarnations. */
-  private CompletionStage<Result<Long>> send(FileId file, Others.Copy copy, MemorySegment all) {
+  private CompletionStage<Result<Long>> send(
+      FileId file, Others.Copy copy, List<ObjectExport.Range> ranges) {
+    if (ranges.stream().anyMatch(r -> r.kind() == ObjectExport.Kind.LOST) && !canSendLostBlocks()) {
+      return CompletableFuture.completedFuture(
+          Result.failed(Errno.EIO, "the file has a damaged block; upgrade all nodes to move it"));
+    }
     CompletionStage<Result<Long>> sent = null;
-    long at = 0;
-    for (Extract part : copy.parts()) {
-      ObjectRequest request =
-          new ObjectRequest(
-              ObjectRequest.Kind.WRITE,
-              file,
-              copy.object(),
-              part.offset(),
-              part.length(),
-              copy.truncateEpoch(),
-              copy.view());
+    for (ObjectExport.Range range : ranges) {
       CompletionStage<Result<Long>> one =
-          transfer(copy.to(), request, all.asSlice(at, part.length()))
+          transfer(copy.to(), copy.request(file, range), range.bytes())
               .thenApply(result -> result.map(Transfer::incarnation));
       sent = sent == null ? one : sent.thenCombine(one, Elsewhere::both);
-      at += part.length();
     }
     return sent == null // it has nothing but holes
         ? ask(copy.to(), file, r -> new ReplicaCommand.Sync(true, r), Synced::incarnation)
         : sent;
   }
 
-  private static Result<Long> both(Result<Long> one, Result<Long> other) {
+  private boolean canSendLostBlocks() {
+    Ways w = ways;
+    return w != null && w.registry().view().protocol() >= Protocol.RESILIENCE;
+  }
+
+  static Result<Long> both(Result<Long> one, Result<Long> other) {
     if (one instanceof Result.Ok<Long> && other instanceof Result.Ok<Long> && !one.equals(other)) {
       return Result.failed(Errno.ESTALE, "the other OSD was started anew");
     }
@@ -285,6 +278,12 @@ public final class Elsewhere {
                       new ReplicaCommand.Receive(
                           q.number(), q.truncateEpoch(), r, Optional.of(here)),
                   Elsewhere::done);
+      case Question.Truncate q ->
+          ask(
+              q.to(),
+              file,
+              r -> new ReplicaCommand.Truncate(q.epoch(), q.sizeBytes(), q.location(), r),
+              Elsewhere::done);
       case Question.Sync q ->
           ask(q.to(), file, r -> new ReplicaCommand.Sync(false, r), Synced::incarnation);
       case Question.Keep q ->

@@ -13,14 +13,16 @@ import io.troupe.osd.move.MoveCore;
 import io.troupe.osd.move.Question;
 import io.troupe.osd.move.Rules;
 import io.troupe.osd.store.Content;
-import io.troupe.osd.store.Extract;
 import io.troupe.osd.store.FileObjects;
+import io.troupe.osd.store.ObjectExport;
 import io.troupe.osd.store.Residence;
 import io.troupe.osd.store.StoreFailure;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -31,6 +33,12 @@ import org.jspecify.annotations.Nullable;
 final class Moving implements MoveCore.Surroundings {
   /** Views of clients are less: what has one of these is a copy that another OSD sends. */
   private static final int COPIES = ObjectRequest.COPIES;
+
+  /**
+   * A flag in the view of a copy: the range is lost at the source. It travels in the object stream,
+   * because a message could arrive after a later write to the same blocks.
+   */
+  static final int LOST = COPIES >> 1;
 
   /** A commit that the move needs. */
   sealed interface Wish {
@@ -49,6 +57,10 @@ final class Moving implements MoveCore.Surroundings {
 
   private final Requests requests;
   private final Supplier<Tail.Places> places;
+  private final BooleanSupplier commitBlocksReads;
+
+  /** Copies that are being read from the disk. */
+  private int reads;
 
   private @Nullable Wish wish;
 
@@ -62,12 +74,14 @@ final class Moving implements MoveCore.Surroundings {
       Others others,
       Rules rules,
       Requests requests,
-      Supplier<Tail.Places> places) {
+      Supplier<Tail.Places> places,
+      BooleanSupplier commitBlocksReads) {
     this.objects = objects;
     this.others = others;
     this.rules = rules;
     this.requests = requests;
     this.places = places;
+    this.commitBlocksReads = commitBlocksReads;
     this.core = new MoveCore(this, rules);
   }
 
@@ -126,23 +140,50 @@ final class Moving implements MoveCore.Surroundings {
   }
 
   @Override
-  public void copy(long ticket, OsdId to, int number, long object) {
+  public long objectLimit() throws StoreFailure {
+    return objects.content().objectLimit();
+  }
+
+  /** A truncate frees blocks under a read, and overlapping reads would starve a waiting write. */
+  @Override
+  public boolean mayRead() {
+    boolean isBlocked =
+        commitBlocksReads.getAsBoolean() && rules.keep(Rules.Rule.NO_READS_BESIDE_TRUNCATES);
+    return !isBlocked && (reads == 0 || requests.waiting() == 0);
+  }
+
+  @Override
+  public void copy(long ticket, Residence.Goes target, long object, Optional<BitSet> changed) {
+    reads++;
     requests.readBegins();
-    List<Extract> parts = List.of();
-    Optional<StoreFailure> failure = Optional.empty();
+    Result<ObjectExport> blocks;
     try {
-      parts = objects.content().partsOf(object);
+      blocks = Result.ok(objects.content().export(object, changed));
     } catch (StoreFailure e) {
-      failure = Optional.of(e);
+      blocks = Result.failed(e.errno(), e.detail());
     }
-    int view = viewOf(number);
+    int view = viewOf(target.number());
     others.copy(
         new Others.Copy(
-            ticket, to, object, objects.truncateEpoch(), view, core.holdsWrites(), parts, failure));
+            ticket, target.to(), object, truncateEpoch(), view, changed.isPresent(), blocks));
+  }
+
+  void copyRead() {
+    reads--;
+    requests.readEnds();
+  }
+
+  @Override
+  public void pace(long ticket, long bytes) {
+    others.pace(ticket, bytes);
   }
 
   private static int viewOf(int number) {
-    return COPIES | (number & (COPIES - 1));
+    return COPIES | (number & (LOST - 1));
+  }
+
+  static boolean marksLost(int view) {
+    return isCopy(view) && (view & LOST) != 0;
   }
 
   /** Whether another OSD sends it, and no client. */
@@ -154,7 +195,8 @@ final class Moving implements MoveCore.Surroundings {
   boolean isOldCopy(int view) {
     return isCopy(view)
         && rules.keep(Rules.Rule.NUMBER_ATTEMPTS)
-        && !(objects.residence() instanceof Residence.Comes c && viewOf(c.number()) == view);
+        && !(objects.residence() instanceof Residence.Comes c
+            && viewOf(c.number()) == (view & ~LOST));
   }
 
   @Override
@@ -204,11 +246,11 @@ final class Moving implements MoveCore.Surroundings {
   }
 
   /** A commit may have ended that was begun before the copy was complete. */
-  void truncated() {
-    if (rules.keep(Rules.Rule.BEGIN_ANEW_AFTER_TRUNCATES)) {
+  void truncated(ReplicaRequest.Truncate truncate) {
+    if (rules.keep(Rules.Rule.MIRROR_TRUNCATES)) {
       wish = wish instanceof Wish.Leave ? null : wish;
+      core.truncated(truncate.epoch(), truncate.sizeBytes(), truncate.location());
     }
-    core.truncated();
   }
 
   void deleted() {

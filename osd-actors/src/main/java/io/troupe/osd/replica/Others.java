@@ -1,14 +1,17 @@
 package io.troupe.osd.replica;
 
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.osd.move.Question;
-import io.troupe.osd.store.Extract;
+import io.troupe.osd.store.ObjectExport;
 import io.troupe.osd.store.Residence;
 import io.troupe.osd.store.StoreFailure;
+import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * What a Replica needs of others where content moves. Nothing of it calls the core back before it
@@ -20,9 +23,8 @@ interface Others {
    *
    * @param ticket to be given back
    * @param view by which the other one knows the attempt
-   * @param urgent writes wait until it is done
-   * @param parts where the object has content
-   * @param failure why that cannot be told
+   * @param urgent it mirrors a change, so clients may be waiting for it
+   * @param blocks what to send, or why the object cannot be looked up
    */
   record Copy(
       long ticket,
@@ -31,11 +33,37 @@ interface Others {
       int truncateEpoch,
       int view,
       boolean urgent,
-      List<Extract> parts,
-      Optional<StoreFailure> failure) {}
+      Result<ObjectExport> blocks) {
+    int sizeBytes() {
+      return blocks instanceof Result.Ok<ObjectExport>(var export) ? export.sizeBytes() : 0;
+    }
 
-  /** {@link ReplicaCore#readDone} when it was read, then {@link ReplicaCore#copied}. */
+    List<ObjectExport.Range> read(MemorySegment memory) throws StoreFailure {
+      return switch (blocks) {
+        case Result.Ok<ObjectExport>(var export) -> export.read(memory);
+        case Result.Failed<ObjectExport> f -> throw new StoreFailure(f.errno(), f.detail());
+      };
+    }
+
+    /** The request that reproduces a range at the target. */
+    ObjectRequest request(FileId file, ObjectExport.Range range) {
+      boolean isData = range.kind() == ObjectExport.Kind.DATA;
+      return new ObjectRequest(
+          isData ? ObjectRequest.Kind.WRITE : ObjectRequest.Kind.PUNCH,
+          file,
+          object,
+          range.offset(),
+          (int) range.bytes().byteSize(),
+          truncateEpoch,
+          range.kind() == ObjectExport.Kind.LOST ? view | Moving.LOST : view);
+    }
+  }
+
+  /** {@link ReplicaCore#copyRead} when it was read, then {@link ReplicaCore#copied}. */
   void copy(Copy copy);
+
+  /** Charges copied bytes to the OSD's rate limit; {@link ReplicaCore#paced} follows. */
+  void pace(long ticket, long bytes);
 
   /** {@link ReplicaCore#answered} follows. */
   void ask(long ticket, Question question);
@@ -53,6 +81,9 @@ interface Others {
         public void copy(Copy copy) {
           throw new IllegalStateException("there are no others");
         }
+
+        @Override
+        public void pace(long ticket, long bytes) {}
 
         @Override
         public void ask(long ticket, Question question) {}

@@ -105,9 +105,14 @@ final class ReplicaCore {
     this.settings = settings;
     this.around = around;
     this.others = others;
-    this.moving = new Moving(objects, others, rules, requests, this::places);
+    this.moving =
+        new Moving(objects, others, rules, requests, this::places, this::commitBlocksReads);
     this.writes = new Writes(objects, moving, ranksRules);
     this.commits = new Commits(objects, settings, around, requests, moving, writes);
+  }
+
+  private boolean commitBlocksReads() {
+    return commits.areForAll();
   }
 
   private Tail.Places places() {
@@ -153,6 +158,16 @@ final class ReplicaCore {
 
   // ---- what others tell of a move
 
+  void copyRead() {
+    moving.copyRead();
+    proceed();
+  }
+
+  void paced(long ticket) {
+    moving.core().paced(ticket);
+    proceed();
+  }
+
   void copied(long ticket, long object, long bytes, Result<Long> result) {
     moving.core().copied(ticket, object, bytes, result);
     proceed();
@@ -183,6 +198,11 @@ final class ReplicaCore {
   private void proceed() {
     requests.run(this::mayRun, this::run);
     commits.goOn();
+    if (moving.core().isCopying()) {
+      moving.core().advance();
+      requests.run(this::mayRun, this::run); // an aborted move releases the requests that it held
+      commits.goOn();
+    }
   }
 
   // ---- the order of requests
@@ -196,6 +216,7 @@ final class ReplicaCore {
       case ReplicaRequest.Transfer t when moving.core().holdsWrites() -> false;
       case ReplicaRequest.Transfer t -> requests.reads() == 0 && commits.mayWrite();
       case ReplicaRequest.Truncate t when isGone() -> true;
+      case ReplicaRequest.Truncate t when moving.core().holdsTruncates() -> false;
       case ReplicaRequest.Truncate t -> mayCut() && !objects.mustClearFirst();
       case ReplicaRequest.Delete d -> mayCut();
       case ReplicaRequest.Receive r -> mayCut() && !objects.isToBeCleared();

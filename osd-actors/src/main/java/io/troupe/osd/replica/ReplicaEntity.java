@@ -72,6 +72,10 @@ public final class ReplicaEntity {
 
   private record GoOn() implements ReplicaCommand.Local {}
 
+  private record CopyRead() implements ReplicaCommand.Local {}
+
+  private record Paced(long ticket) implements ReplicaCommand.Local {}
+
   private record Copied(long ticket, long object, long bytes, Result<Long> result)
       implements ReplicaCommand.Local {}
 
@@ -274,6 +278,8 @@ public final class ReplicaEntity {
           core.take(new ReplicaRequest.GetSyncedEnd(g.replyTo()::tell));
       case ReplicaCommand.Discard d ->
           core.take(new ReplicaRequest.Discard(d.number(), d.from(), d.replyTo()::tell));
+      case CopyRead r -> core.copyRead();
+      case Paced p -> core.paced(p.ticket());
       case Copied c -> core.copied(c.ticket(), c.object(), c.bytes(), c.result());
       case Answered a -> core.answered(a.ticket(), a.result());
       case MoveDue d -> core.moveIsDue();
@@ -480,9 +486,14 @@ public final class ReplicaEntity {
               place.file(),
               copy,
               disk,
-              () -> self.tell(new ReadDone()),
+              () -> self.tell(new CopyRead()),
               (ticket, object, bytes, result) ->
                   self.tell(new Copied(ticket, object, bytes, result)));
+    }
+
+    @Override
+    public void pace(long ticket, long bytes) {
+      var unused = place.elsewhere().pace(bytes).thenRun(() -> self.tell(new Paced(ticket)));
     }
 
     @Override

@@ -52,7 +52,6 @@ final class Writes {
       answerAgain(task, again.get());
       return;
     }
-    moving.core().written(r.object());
     if (r.truncateEpoch() < objects.truncateEpoch() && again.isEmpty()) {
       task.answer()
           .failed(
@@ -98,12 +97,12 @@ final class Writes {
     return ranks.written(r.object(), r.offsetInObject(), r.lengthBytes(), appended);
   }
 
-  /**
-   * While the content goes to another OSD holes are written as zeros: what that has got already is
-   * overwritten by bytes alone.
-   */
   private void put(ObjectRequest r, int offset, MemorySegment bytes) throws StoreFailure {
-    if (r.kind() == ObjectRequest.Kind.PUNCH && moving.core().target().isEmpty()) {
+    // First, because a write that fails may still have changed a part of its range.
+    moving.core().written(r.object(), offset, (int) bytes.byteSize());
+    if (Moving.marksLost(r.viewVersion())) {
+      objects.markLost(r.object(), offset, (int) bytes.byteSize());
+    } else if (r.kind() == ObjectRequest.Kind.PUNCH) {
       objects.punch(r.object(), offset, (int) bytes.byteSize());
     } else {
       objects.write(r.object(), offset, bytes);

@@ -117,6 +117,17 @@ final class BlockWriter {
     }
   }
 
+  /** Lets the blocks of a range read as EIO until they are overwritten. */
+  void markLost(long object, int offset, int length) throws StoreFailure {
+    BlockMap map = maps.get(object);
+    map.requireNoDoubt();
+    maps.changed(object, map);
+    for (int block = offset / BLOCK; block * BLOCK < offset + length; block++) {
+      makeHole(map, block);
+      map.lose(block);
+    }
+  }
+
   /** Whether a block has anything but zeros outside of a range. */
   private boolean hasMore(long object, BlockMap map, int from, int end) throws StoreFailure {
     try (Arena arena = Arena.ofConfined()) {

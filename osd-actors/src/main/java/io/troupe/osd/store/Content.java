@@ -7,6 +7,7 @@ import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -130,11 +131,18 @@ public final class Content {
     return new Listed(List.copyOf(part.objects().keySet()), part.next());
   }
 
-  /** Where an object has content, in its order. */
-  public List<Extract> partsOf(long object) throws StoreFailure {
+  /** No object has this number or a higher one. */
+  public long objectLimit() throws StoreFailure {
+    List<ObjectIndex.Stored> stored = store.index().last(file, 0, Long.MAX_VALUE, 1);
+    long last = stored.isEmpty() ? -1 : stored.getFirst().object();
+    return maps.unsaved(0, Long.MAX_VALUE).keySet().stream().reduce(last, Math::max) + 1;
+  }
+
+  /** Selects these blocks of an object for another OSD, or else all its allocated blocks. */
+  public ObjectExport export(long object, Optional<BitSet> only) throws StoreFailure {
     BlockMap map = maps.peek(object);
     map.requireNoDoubt();
-    return parts(object, map);
+    return new ObjectExport(objects.blocks(), object, map, only);
   }
 
   private List<Extract> parts(long object, BlockMap map) {

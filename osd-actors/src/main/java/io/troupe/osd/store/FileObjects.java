@@ -275,6 +275,11 @@ public final class FileObjects {
     writer.punch(object, offset, length);
   }
 
+  /** Lets the blocks of a range read as EIO; otherwise as {@link #write}. */
+  public void markLost(long object, int offset, int length) throws StoreFailure {
+    writer.markLost(object, offset, length);
+  }
+
   /**
    * Lets syncs of up to 64 KiB go wholly through the log, if the store {@linkplain
    * ObjectStore#stageSyncsWhen permits it}. The owner must then call {@link #destage} periodically

@@ -2,7 +2,6 @@ package io.troupe.osd.replica;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
@@ -17,6 +16,7 @@ import io.troupe.actors.stream.Responder;
 import io.troupe.osd.move.MoveCore;
 import io.troupe.osd.move.Question;
 import io.troupe.osd.move.Rules;
+import io.troupe.osd.store.ObjectExport;
 import io.troupe.osd.store.Residence;
 import io.troupe.testkit.Seeds;
 import java.lang.foreign.MemorySegment;
@@ -43,6 +43,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  */
 final class MoveSimTest {
   private static final int RUNS = 1_500;
+  private static final int BUSY_RUNS = 160;
   private static final int RUNS_WITHOUT_A_RULE = 10_000;
   private static final int STEPS = 700;
   private static final int OSDS = 3;
@@ -58,15 +59,35 @@ final class MoveSimTest {
     Seeds.each(RUNS, seed -> new Run(seed, Rules.ALL).go());
   }
 
+  @Test
+  void aMoveFinishesUnderLoadThatNeverPauses() {
+    Seeds.each(BUSY_RUNS, seed -> BusyMove.check(seed, Rules.ALL));
+  }
+
   @ParameterizedTest
   @EnumSource(Rules.Rule.class)
   void aRuleThatIsLeftOutIsMissed(Rules.Rule rule) {
-    long first = rule == Rules.Rule.NUMBER_ATTEMPTS ? 3_362 : 1; // saves a long search
+    Rules rules = Rules.without(rule);
+    long first = // saves a long search
+        switch (rule) {
+          case NO_READS_BESIDE_TRUNCATES -> 913;
+          case NUMBER_ATTEMPTS -> 318;
+          case SEND_CLIENTS_AWAY -> 2_028;
+          default -> 1;
+        };
 
-    assertThat(
-            Seeds.anyFails(
-                first, RUNS_WITHOUT_A_RULE, seed -> new Run(seed, Rules.without(rule)).go()))
-        .isTrue();
+    boolean fails =
+        switch (rule) {
+          case HOLD_WRITES,
+              THROTTLE_CLIENTS,
+              MIRROR_TRUNCATES,
+              TRUNCATE_FIRST,
+              SYNC_AFTER_LAST_CHANGE ->
+              Seeds.anyFails(BUSY_RUNS, seed -> BusyMove.check(seed, rules));
+          default -> Seeds.anyFails(first, RUNS_WITHOUT_A_RULE, seed -> new Run(seed, rules).go());
+        };
+
+    assertThat(fails).isTrue();
   }
 
   /** What a part of the file may hold. */
@@ -107,6 +128,7 @@ final class MoveSimTest {
 
   private static final class Run implements MovingOsd.Network {
     private final Random random;
+    private final boolean truncatesOften;
     private final List<MovingOsd> osds = new ArrayList<>();
     private final List<Unit> units = new ArrayList<>();
     private final List<Client> clients = new ArrayList<>();
@@ -132,6 +154,7 @@ final class MoveSimTest {
 
     Run(long seed, Rules rules) throws Exception {
       random = new Random(seed);
+      truncatesOften = seed % 5 < 2;
       for (int i = 0; i < OSDS; i++) {
         osds.add(new MovingOsd(i, FILE, random, this, rules));
       }
@@ -170,6 +193,11 @@ final class MoveSimTest {
     }
 
     private void step() throws Exception {
+      if (truncatesOften
+          && osd(location).residence() instanceof Residence.Goes
+          && random.nextInt(8) == 0) {
+        truncate();
+      }
       MovingOsd o = osds.get(random.nextInt(OSDS));
       switch (random.nextInt(40)) {
         case 0 -> replicasAreSet();
@@ -348,27 +376,10 @@ final class MoveSimTest {
     public void ask(MovingOsd from, int life, long ticket, Question question) {
       Consumer<Result<Long>> answer =
           once(result -> from.tell(life, core -> core.answered(ticket, result)));
-      Consumer<Result<Done>> done = result -> answer.accept(result.map(d -> 0L));
-      switch (question) {
-        case Question.Receive q ->
-            ask(
-                osd(q.to()),
-                new ReplicaRequest.Receive(
-                    q.number(), q.truncateEpoch(), Optional.of(from.id), done));
-        case Question.Sync q ->
-            ask(
-                osd(q.to()),
-                new ReplicaRequest.Sync(
-                    false, result -> answer.accept(result.map(Synced::incarnation))));
-        case Question.Keep q ->
-            ask(
-                osd(q.to()),
-                new ReplicaRequest.Keep(
-                    q.number(), q.truncateEpoch(), q.places(), q.withThis(from.id), done));
-        case Question.Discard q ->
-            ask(osd(q.to()), new ReplicaRequest.Discard(q.number(), Optional.of(from.id), done));
-        case Question.Delete q -> ask(osd(q.to()), new ReplicaRequest.Delete(done));
-        case Question.Tell q -> send(() -> told(from, answer));
+      if (question instanceof Question.Tell) {
+        send(() -> told(from, answer));
+      } else {
+        ask(osd(question.to()), from.requestFor(question, answer));
       }
     }
 
@@ -427,8 +438,8 @@ final class MoveSimTest {
 
     /** What failed is not carried out later, unless who sent it has died. */
     @Override
-    public void copy(MovingOsd from, int life, Others.Copy copy, List<MemorySegment> parts) {
-      long bytes = parts.stream().mapToLong(MemorySegment::byteSize).sum();
+    public void copy(MovingOsd from, int life, Others.Copy copy, List<ObjectExport.Range> parts) {
+      long bytes = copy.sizeBytes();
       boolean[] over = {false};
       Consumer<Result<Long>> answer =
           once(
@@ -444,24 +455,17 @@ final class MoveSimTest {
                 true, result -> answer.accept(result.map(Synced::incarnation))));
         return;
       }
-      int[] left = {parts.size()};
+      List<Result<Long>> results = new ArrayList<>();
       for (int i = 0; i < parts.size(); i++) {
-        MemorySegment part = parts.get(i);
-        ObjectRequest r =
-            new ObjectRequest(
-                ObjectRequest.Kind.WRITE,
-                FILE,
-                copy.object(),
-                copy.parts().get(i).offset(),
-                (int) part.byteSize(),
-                copy.truncateEpoch(),
-                copy.view());
+        MemorySegment part = parts.get(i).bytes();
+        ObjectRequest r = copy.request(FILE, parts.get(i));
         Answer each =
             new Answer(
                 () -> !over[0],
                 result -> {
-                  if (--left[0] == 0 || result instanceof Result.Failed<Long>) {
-                    answer.accept(result);
+                  results.add(result);
+                  if (results.size() == parts.size()) {
+                    answer.accept(results.stream().reduce(Elsewhere::both).orElseThrow());
                   }
                 });
         if (!isUnlucky()) {

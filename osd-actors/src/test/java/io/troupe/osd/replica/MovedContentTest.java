@@ -11,7 +11,6 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaExtents;
-import io.troupe.actors.replica.Synced;
 import io.troupe.actors.stream.ObjectPosition;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.Responder;
@@ -19,6 +18,7 @@ import io.troupe.osd.move.MoveCore;
 import io.troupe.osd.move.Question;
 import io.troupe.osd.move.Rules;
 import io.troupe.osd.store.FileObjects;
+import io.troupe.osd.store.ObjectExport;
 import io.troupe.osd.store.Residence;
 import io.troupe.osd.store.SimStore;
 import java.lang.foreign.MemorySegment;
@@ -74,20 +74,9 @@ final class MovedContentTest {
     public void ask(MovingOsd asking, int life, long ticket, Question question) {
       Consumer<Result<Long>> answer =
           result -> asking.tell(life, core -> core.answered(ticket, result));
-      Consumer<Result<Done>> done = result -> answer.accept(result.map(d -> 0L));
+      Runnable sent = () -> osd(question.to()).take(asking.requestFor(question, answer));
       switch (question) {
-        case Question.Receive q ->
-            osd(q.to())
-                .take(
-                    new ReplicaRequest.Receive(
-                        q.number(), q.truncateEpoch(), Optional.of(asking.id), done));
         case Question.Sync q -> {
-          Runnable sent =
-              () ->
-                  osd(q.to())
-                      .take(
-                          new ReplicaRequest.Sync(
-                              false, result -> answer.accept(result.map(Synced::incarnation))));
           if (isBusy) {
             isBusy = false;
             answer.accept(Result.failed(Errno.EBUSY, "another one is about to serve"));
@@ -97,32 +86,17 @@ final class MovedContentTest {
             sent.run();
           }
         }
-        case Question.Keep q ->
-            osd(q.to())
-                .take(
-                    new ReplicaRequest.Keep(
-                        q.number(), q.truncateEpoch(), q.places(), q.withThis(asking.id), done));
-        case Question.Discard q ->
-            osd(q.to()).take(new ReplicaRequest.Discard(q.number(), Optional.of(asking.id), done));
-        case Question.Delete q -> osd(q.to()).take(new ReplicaRequest.Delete(done));
         case Question.Tell q -> answer.accept(Result.ok(isOpen ? MoveCore.OPEN : 0L));
+        default -> sent.run();
       }
     }
 
     @Override
-    public void copy(MovingOsd sender, int life, Others.Copy copy, List<MemorySegment> parts) {
+    public void copy(MovingOsd sender, int life, Others.Copy copy, List<ObjectExport.Range> parts) {
       List<Result<Long>> results = new ArrayList<>();
       for (int i = 0; i < parts.size(); i++) {
-        MemorySegment part = parts.get(i);
-        ObjectRequest r =
-            new ObjectRequest(
-                ObjectRequest.Kind.WRITE,
-                FILE,
-                copy.object(),
-                copy.parts().get(i).offset(),
-                (int) part.byteSize(),
-                copy.truncateEpoch(),
-                copy.view());
+        MemorySegment part = parts.get(i).bytes();
+        ObjectRequest r = copy.request(FILE, parts.get(i));
         osd(copy.to())
             .take(new ReplicaRequest.Transfer(new ObjectTask(r, part, new Answer(results))));
       }
@@ -197,7 +171,7 @@ final class MovedContentTest {
   }
 
   @Test
-  void aTruncateThatRunsWhenTheCopyIsCompleteIsInTheNextCopy() {
+  void aTruncateThatRunsWhenTheCopyIsCompleteIsMirrored() {
     append(from, 1, 0, new byte[] {1, 2, 3});
     network.holdsSync = true;
     move();
@@ -217,7 +191,7 @@ final class MovedContentTest {
     assertThat(cut).containsExactly(Result.ok(Done.DONE));
     assertThat(from.residence())
         .isInstanceOfSatisfying(
-            Residence.Gone.class, g -> assertThat(g.number()).isGreaterThan(number));
+            Residence.Gone.class, g -> assertThat(g.number()).isEqualTo(number));
     assertThat(to.store.objectsInIndex()).isZero();
   }
 
@@ -302,6 +276,10 @@ final class MovedContentTest {
     network.holdsSync = true;
     move();
     settleUntilSync();
+    append(
+        from, 2, 3, new byte[] {4}); // runs beside the first sync, and makes a second one necessary
+    network.sync.orElseThrow().run();
+    run();
     List<Result<Long>> written = new ArrayList<>();
     ObjectRequest r = new ObjectRequest(ObjectRequest.Kind.WRITE, FILE, 0, 0, 1, 0, 1);
     from.take(
@@ -310,8 +288,7 @@ final class MovedContentTest {
     run();
     assertThat(written).isEmpty();
 
-    from.timePasses(true);
-    run();
+    settle();
 
     assertThat(written).hasSize(1).allMatch(result -> result instanceof Result.Ok<Long>);
   }

@@ -1,25 +1,30 @@
 package io.troupe.osd.replica;
 
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.Synced;
 import io.troupe.actors.stream.Responder;
 import io.troupe.osd.OsdSettings;
 import io.troupe.osd.move.Question;
 import io.troupe.osd.move.Rules;
 import io.troupe.osd.store.Extract;
 import io.troupe.osd.store.FileObjects;
+import io.troupe.osd.store.ObjectExport;
 import io.troupe.osd.store.Residence;
 import io.troupe.osd.store.SimStore;
 import io.troupe.osd.store.StoreFailure;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 
 /**
  * One OSD of several, with its own disk and log, and the Replica of one file: the real core over
@@ -33,7 +38,7 @@ final class MovingOsd {
   interface Network {
     void ask(MovingOsd from, int life, long ticket, Question question);
 
-    void copy(MovingOsd from, int life, Others.Copy copy, List<MemorySegment> parts);
+    void copy(MovingOsd from, int life, Others.Copy copy, List<ObjectExport.Range> ranges);
 
     void passOn(MovingOsd from, Residence.Gone where, ReplicaRequest request);
   }
@@ -129,8 +134,26 @@ final class MovingOsd {
     core.take(request);
   }
 
+  /** The request that a question of this OSD becomes at the target. */
+  ReplicaRequest requestFor(Question question, Consumer<Result<Long>> answer) {
+    Consumer<Result<Done>> done = result -> answer.accept(result.map(d -> 0L));
+    return switch (question) {
+      case Question.Receive q ->
+          new ReplicaRequest.Receive(q.number(), q.truncateEpoch(), Optional.of(id), done);
+      case Question.Truncate q ->
+          new ReplicaRequest.Truncate(q.epoch(), q.sizeBytes(), q.location(), done);
+      case Question.Sync _ ->
+          new ReplicaRequest.Sync(false, result -> answer.accept(result.map(Synced::incarnation)));
+      case Question.Keep q ->
+          new ReplicaRequest.Keep(q.number(), q.truncateEpoch(), q.places(), q.withThis(id), done);
+      case Question.Discard q -> new ReplicaRequest.Discard(q.number(), Optional.of(id), done);
+      case Question.Delete _ -> new ReplicaRequest.Delete(done);
+      case Question.Tell _ -> throw new IllegalArgumentException("this goes to the MRC");
+    };
+  }
+
   /** Of a life that is over nobody hears. */
-  void tell(int ofLife, java.util.function.Consumer<ReplicaCore> event) {
+  void tell(int ofLife, Consumer<ReplicaCore> event) {
     if (ofLife == life) {
       event.accept(core);
     }
@@ -169,26 +192,25 @@ final class MovingOsd {
     public void copy(Copy copy) {
       reads.add(
           () -> {
-            List<MemorySegment> parts = new ArrayList<>();
+            if (copy.truncateEpoch() != objects.truncateEpoch()) {
+              throw new AssertionError("a truncate has freed blocks that are being read");
+            }
             try {
-              if (copy.failure().isPresent()) {
-                throw copy.failure().get();
-              }
-              for (Extract part : copy.parts()) {
-                parts.add(part.read(MemorySegment.ofArray(new byte[part.scratchBytes()])));
-              }
-              network.copy(MovingOsd.this, mine, copy, parts);
+              MemorySegment memory = MemorySegment.ofArray(new byte[copy.sizeBytes()]);
+              network.copy(MovingOsd.this, mine, copy, copy.read(memory));
             } catch (StoreFailure e) {
               later(
                   () ->
                       core.copied(
-                          copy.ticket(),
-                          copy.object(),
-                          0,
-                          io.troupe.actors.errors.Result.failed(e.errno(), e.detail())));
+                          copy.ticket(), copy.object(), 0, Result.failed(e.errno(), e.detail())));
             }
-            core.readDone();
+            core.copyRead();
           });
+    }
+
+    @Override
+    public void pace(long ticket, long bytes) {
+      later(() -> core.paced(ticket));
     }
 
     @Override

@@ -76,6 +76,7 @@ public final class SimBlockDisk implements BlockDisk {
   private long faultAt = -1;
   private Fault fault = Fault.NONE;
   private Optional<IOException> nextNoteRefusal = Optional.empty();
+  private volatile boolean failsReads;
   private boolean dead;
 
   public SimBlockDisk(long seed) {
@@ -104,6 +105,10 @@ public final class SimBlockDisk implements BlockDisk {
 
   synchronized void lie() {
     lies = true;
+  }
+
+  void failReads(boolean fail) {
+    failsReads = fail;
   }
 
   synchronized boolean isDead() {
@@ -358,6 +363,9 @@ public final class SimBlockDisk implements BlockDisk {
 
     @Override
     public void read(long offset, ByteBuffer into) throws IOException {
+      if (failsReads) {
+        throw new IOException("the disk is offline");
+      }
       synchronized (SimBlockDisk.this) {
         alive();
         int n = Math.clamp(content.current.length - offset, 0, into.remaining());

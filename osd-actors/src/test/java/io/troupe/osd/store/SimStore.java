@@ -6,6 +6,7 @@ import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.tool.Loss;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -354,6 +355,27 @@ public final class SimStore {
 
   public boolean hasNoStrayInlineBlocks() {
     return records.hasNoStrayInlineBlocks();
+  }
+
+  /** Flips a bit in each stored block that begins with this byte, and returns their number. */
+  public int corruptBlocksOf(byte first) throws IOException {
+    int corrupted = 0;
+    for (int id : disk.list()) {
+      BlockFile segment = disk.open(id);
+      for (long at = 0; at < sizes.segmentBytes(); at += BlockMap.BLOCK_BYTES) {
+        ByteBuffer block = ByteBuffer.allocate(BlockMap.BLOCK_BYTES);
+        segment.read(at, block);
+        if (block.get(0) == first) {
+          segment.write(at, block.put(0, (byte) (first ^ 1)).clear());
+          corrupted++;
+        }
+      }
+    }
+    return corrupted;
+  }
+
+  public void failReads(boolean fail) {
+    disk.failReads(fail);
   }
 
   public int punches() {

@@ -1,0 +1,73 @@
+package io.troupe.osd.move;
+
+import io.troupe.osd.store.Content;
+import io.troupe.osd.store.StoreFailure;
+import java.util.NavigableSet;
+import java.util.OptionalLong;
+import java.util.TreeSet;
+
+/**
+ * The single pass over the objects of a moving file. It stops where the file ended when the pass
+ * began, so appends cannot outrun it.
+ */
+final class Cursor {
+  /** The file's objects at the source. */
+  interface Listing {
+    Content.Listed list(long first) throws StoreFailure;
+
+    /** No object has this number or a higher one. */
+    long objectLimit() throws StoreFailure;
+  }
+
+  private final Listing listing;
+  private final NavigableSet<Long> listed = new TreeSet<>();
+  private long unlisted;
+  private long end = Long.MAX_VALUE;
+
+  Cursor(Listing listing) {
+    this.listing = listing;
+  }
+
+  /** Fixes the end. Lists even an empty file, which fails if the index may have lost objects. */
+  void start() throws StoreFailure {
+    end = listing.objectLimit();
+    listMore();
+  }
+
+  private void listMore() throws StoreFailure {
+    Content.Listed found = listing.list(unlisted);
+    found.objects().stream().filter(object -> object < end).forEach(listed::add);
+    unlisted = found.next();
+  }
+
+  /** The next object to copy. */
+  OptionalLong peek() throws StoreFailure {
+    while (listed.isEmpty() && unlisted < end) {
+      listMore();
+    }
+    return listed.isEmpty() ? OptionalLong.empty() : OptionalLong.of(listed.first());
+  }
+
+  void take(long object) {
+    listed.remove(object);
+  }
+
+  void putBack(long object) {
+    listed.add(object);
+  }
+
+  /** Whether the pass has yet to list this object, and will therefore pick up a change to it. */
+  boolean willReach(long object) {
+    return object >= unlisted && object < end;
+  }
+
+  boolean isAtEnd() {
+    return listed.isEmpty() && unlisted >= end;
+  }
+
+  /** A truncate has removed the objects from this one on. */
+  void dropFrom(long object) {
+    listed.tailSet(object).clear();
+    end = Math.min(end, object);
+  }
+}
