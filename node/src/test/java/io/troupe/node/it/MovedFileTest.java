@@ -2,7 +2,10 @@ package io.troupe.node.it;
 
 import static io.troupe.node.it.NodeHost.OWN_PROCESS;
 import static io.troupe.node.it.NodeHost.TEST_JVM;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.volume.MetadataDurability;
@@ -12,17 +15,23 @@ import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.testkit.Eventually;
 import io.troupe.testkit.LongTest;
+import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -34,6 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class MovedFileTest {
   private static final Duration LIMIT = Duration.ofSeconds(60);
   private static final int MIB = 1 << 20;
+  private static final int BLOCK = 4096;
 
   /** An OSD copies 64 a second. */
   private static final int LARGE_MIB = 96;
@@ -125,6 +135,102 @@ final class MovedFileTest {
           assertThat(there.array()).as("MiB %d", i).isEqualTo(content);
         }
       }
+    }
+  }
+
+  @Test
+  void aFileThatNeverRestsIsDrainedAndReplicated() throws Exception {
+    try (ContentCluster cluster = new ContentCluster(dir)) {
+      String first = ContentCluster.uuid(cluster.osd(TEST_JVM, 1));
+      cluster.verb("volume plain", "mkvol", "plain");
+      try (TroupeClient troupe = cluster.connect();
+          TroupeVolume volume = get(troupe.openVolume("plain"));
+          TroupeFile file = get(volume.create("/busy"))) {
+        byte[] expected = new byte[32 * MIB];
+        new Random(4).nextBytes(expected);
+        get(file.write(ByteBuffer.wrap(expected), 0));
+        for (int i = 2; i <= 4; i++) {
+          cluster.osd(TEST_JVM, i);
+        }
+        AtomicBoolean stop = new AtomicBoolean();
+        var load =
+            CompletableFuture.runAsync(
+                () -> keepChanging(file, expected, stop), Thread.ofVirtual()::start);
+
+        try {
+          cluster.verb("is empty", "osd", "drain", first);
+          volume.setReplicas("/busy", 3, _ -> {}).toCompletableFuture().get(180, TimeUnit.SECONDS);
+        } finally {
+          stop.set(true);
+        }
+
+        load.join();
+        ByteBuffer found = ByteBuffer.allocate(expected.length);
+        get(file.read(found, 0));
+        assertThat(Arrays.mismatch(found.array(), expected)).isEqualTo(-1);
+      }
+    }
+  }
+
+  @Test
+  void aDamagedBlockDoesNotKeepTheOthersFromMoving() throws Exception {
+    try (ContentCluster cluster = new ContentCluster(dir)) {
+      cluster.osd(TEST_JVM, 1);
+      cluster.verb("volume plain", "mkvol", "plain");
+      try (TroupeClient troupe = cluster.connect();
+          TroupeVolume volume = get(troupe.openVolume("plain"));
+          TroupeFile file = get(volume.create("/damaged"))) {
+        byte[] data = new byte[MIB];
+        new Random(6).nextBytes(data);
+        get(file.write(ByteBuffer.wrap(data), 0));
+        get(file.flush());
+        corrupt(ByteBuffer.wrap(data, 0, BLOCK));
+        cluster.osd(TEST_JVM, 2);
+        cluster.osd(TEST_JVM, 3);
+
+        volume.setReplicas("/damaged", 3, _ -> {}).toCompletableFuture().get(180, TimeUnit.SECONDS);
+
+        ByteBuffer rest = ByteBuffer.allocate(MIB - BLOCK);
+        get(file.read(rest, BLOCK));
+        assertThat(rest.clear()).isEqualTo(ByteBuffer.wrap(data, BLOCK, MIB - BLOCK));
+        assertThatThrownBy(() -> get(file.read(ByteBuffer.allocate(BLOCK), 0)))
+            .hasMessageContaining("was lost");
+      }
+    }
+  }
+
+  /** Damages this block in the segment that begins with it. */
+  private void corrupt(ByteBuffer block) throws IOException {
+    try (Stream<Path> files = Files.find(dir, 8, (_, file) -> file.size() >= MIB)) {
+      for (Path path : files.filter(p -> p.toString().contains("/objects/")).toList()) {
+        try (FileChannel segment = FileChannel.open(path, READ, WRITE)) {
+          ByteBuffer found = ByteBuffer.allocate(BLOCK);
+          segment.read(found, 0);
+          if (found.flip().equals(block)) {
+            segment.write(ByteBuffer.allocate(8), 0);
+            return;
+          }
+        }
+      }
+    }
+    throw new AssertionError("no segment begins with the block");
+  }
+
+  /** Writes at random offsets, and replaces the end by a truncate and an append. */
+  private static void keepChanging(TroupeFile file, byte[] expected, AtomicBoolean stop) {
+    Random random = new Random(5);
+    byte[] data = new byte[5000];
+    while (!stop.get()) {
+      random.nextBytes(data);
+      int offset = expected.length - data.length;
+      if (random.nextInt(20) == 0) {
+        get(file.truncate(offset));
+        get(file.append(ByteBuffer.wrap(data)));
+      } else {
+        offset = random.nextInt(offset);
+        get(file.write(ByteBuffer.wrap(data), offset));
+      }
+      System.arraycopy(data, 0, expected, offset, data.length);
     }
   }
 
