@@ -57,6 +57,16 @@ final class Addresses {
     }
   }
 
+  /** An unused port on the same host as this address, which need not be bound yet. */
+  static InetSocketAddress otherFreePort(String hostPort) {
+    InetSocketAddress first = resolve(hostPort);
+    try (DatagramSocket _ = new DatagramSocket(first)) {
+      return resolve(freePort(first.getAddress()));
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot listen on " + hostPort, e);
+    }
+  }
+
   static String freePort(String host) {
     try {
       return freePort(InetAddress.getByName(host));

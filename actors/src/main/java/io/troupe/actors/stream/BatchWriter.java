@@ -17,7 +17,7 @@ final class BatchWriter {
    */
   static final long RETRY_OFFLOAD_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** A connected, non-blocking UDP socket. */
+  /** A non-blocking UDP socket that sends to one peer. */
   interface Socket {
     /** See {@link UdpOffload#setSegmentSize}. */
     boolean setSegmentSize(int bytes);

@@ -36,6 +36,7 @@ final class Connection implements OsdLink {
   private final StreamEndpoint osd;
   private final CompletableFuture<Route> routing;
   private final PollerIdle poller;
+  private final UnreachableOsds unreachable;
   private final Conversation conversation;
   private final Assembly assembly;
   private final StreamSettings settings;
@@ -55,6 +56,7 @@ final class Connection implements OsdLink {
   private long subscriptionId;
   private long publicationId;
   private @Nullable Subscription replies;
+  private @Nullable ExclusivePublication publication;
   private @Nullable FrameSink requests;
 
   /** Which {@link #requests} is, where the stream is encrypted. */
@@ -75,7 +77,9 @@ final class Connection implements OsdLink {
       StreamEndpoint osd,
       StreamSettings settings,
       CompletableFuture<Route> routing,
-      PollerIdle poller) {
+      PollerIdle poller,
+      UnreachableOsds unreachable) {
+    this.unreachable = unreachable;
     this.osd = osd;
     this.routing = routing;
     this.poller = poller;
@@ -177,10 +181,11 @@ final class Connection implements OsdLink {
         server.isHeard()
             && (!serverIsFar
                 || r.alarm().filter(a -> Wakeups.publish(repliesKey(r), a)).isPresent());
-    subscriptionId = aeron.asyncAddSubscription(r.replies(), replyStream);
+    subscriptionId = aeron.asyncAddSubscription(r.subscription(replyStream), replyStream);
     // Of its own: nobody else's unfinished message can stand in its way, nor fill its window.
     publicationId =
-        aeron.asyncAddExclusivePublication(r.requests(), ObjectStreamServer.REQUEST_STREAM);
+        aeron.asyncAddExclusivePublication(
+            r.publication(subscriptionId), ObjectStreamServer.REQUEST_STREAM);
     Wakeups.wake(Wakeups.Key.ofDriver(aeron.context().aeronDirectoryName()));
     phase = Phase.REGISTERING;
     return 1;
@@ -202,6 +207,7 @@ final class Connection implements OsdLink {
     }
     if (requests == null) {
       ExclusivePublication p = aeron.getExclusivePublication(publicationId);
+      publication = p;
       if (p != null && r.sameHost()) {
         requests = new Sender(p, server, () -> {});
       } else if (p != null) {
@@ -210,7 +216,7 @@ final class Connection implements OsdLink {
         if (settings.security().mode().speaksTls()) {
           tunnel =
               Tunnel.connect(
-                  settings, new Tunnel.Opening(r.replies(), replyStream), sender, assembly);
+                  settings, new Tunnel.Opening(r.replyChannel(), replyStream), sender, assembly);
           requests = tunnel;
         }
       }
@@ -218,7 +224,7 @@ final class Connection implements OsdLink {
     if (replies == null || requests == null) {
       return 0;
     }
-    conversation.begin(requests, Frame.greeting(r.replies(), osd.driverDirectory()), now);
+    conversation.begin(requests, Frame.greeting(r.replyChannel(), osd.driverDirectory()), now);
     phase = Phase.SPEAKING;
     return 1;
   }
@@ -276,8 +282,40 @@ final class Connection implements OsdLink {
     conversation.lose(why);
   }
 
+  /** The likely cause of a time-out and its remedy, judged by how far the connection got. */
+  private String diagnosis() {
+    if (route == null || publication == null || replies == null) {
+      return "this process did not set up its streams in time; check the load on this host";
+    }
+    if (route.sameHost()) {
+      return "the OSD is stopped or overloaded, or refuses this client; see its log";
+    }
+    if (conversation.isOpen()) {
+      return "the OSD is down or overloaded, or the network drops datagrams of troupe.stream.mtu bytes";
+    }
+    if (!publication.isConnected()) {
+      return "nothing answers on that UDP port; check that the OSD runs and that firewalls allow it";
+    }
+    if (!replies.hasNoImages()) {
+      return "the network works in both directions, but the OSD does not accept this client; see its log";
+    }
+    return "the OSD receives requests, but no replies arrive; see whether its log refuses this client, and "
+        + (route.responses().isPresent()
+            ? "allow outgoing UDP to its port " + osd.responsePort()
+            : "upgrade the cluster or allow incoming UDP from it without NAT");
+  }
+
+  private void reportFailure() {
+    if (conversation.hasTimedOut()) {
+      unreachable.report(osd.udp(), end() + ": " + diagnosis());
+    } else if (hasEnded() && !conversation.isOpen()) {
+      unreachable.report(osd.udp(), end());
+    }
+  }
+
   @Override
   public void close(String why, Executor blocking) {
+    reportFailure();
     if (!conversation.isOpen()) {
       refusesUntil = System.nanoTime() + REFUSAL_NANOS;
     }

@@ -50,6 +50,7 @@ final class Conversation implements Assembly.Target {
   private @Nullable FrameSink out;
 
   private MemorySegment greeting = MemorySegment.NULL;
+  private boolean timedOut;
   private long heardNanos;
   private long greetedNanos;
   private long pingedNanos;
@@ -143,12 +144,12 @@ final class Conversation implements Assembly.Target {
     }
     if (phase != Phase.OPEN) {
       if (now - begunNanos > settings.connectTimeout().toNanos()) {
-        lose("no answer within " + settings.connectTimeout().toMillis() + " ms");
+        timeOut("no answer within " + settings.connectTimeout().toMillis() + " ms");
       }
     } else if (now - heardNanos > settings.silence().toNanos()) {
-      lose("nothing was heard for " + settings.silence().toMillis() + " ms");
+      timeOut("nothing was heard for " + settings.silence().toMillis() + " ms");
     } else if (window.isLost(now)) {
-      lose("it takes nothing in any more");
+      timeOut("it takes nothing in any more");
     } else if (window.retire(now, settings.keepIdle().toNanos())) {
       lose("nobody used it");
     } else if (now - pingedNanos > settings.pingInterval().toNanos()) {
@@ -157,6 +158,16 @@ final class Conversation implements Assembly.Target {
         lose("its stream has ended");
       }
     }
+  }
+
+  private void timeOut(String why) {
+    timedOut |= !hasEnded();
+    lose(why);
+  }
+
+  /** Whether it has ended because the OSD did not answer. */
+  boolean hasTimedOut() {
+    return timedOut;
   }
 
   void lose(String why) {

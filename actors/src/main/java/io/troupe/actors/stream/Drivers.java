@@ -153,7 +153,9 @@ final class Drivers {
         .threadingMode(ThreadingMode.INVOKER)
         .sendChannelEndpointSupplier(
             (channel, status, context) ->
-                new BatchSendEndpoint(channel, status, context, datagram, loop))
+                channel.isResponseControlMode()
+                    ? new ResponseSendEndpoint(channel, status, context, datagram, loop)
+                    : new BatchSendEndpoint(channel, status, context, datagram, loop))
         .receiveChannelEndpointSupplier(
             (channel, dispatcher, status, context) ->
                 new BatchReceiveEndpoint(channel, dispatcher, status, context, loop))

@@ -45,6 +45,7 @@ public final class ObjectStreamClient implements AutoCloseable {
       Executors.newCachedThreadPool(
           Thread.ofPlatform().name("stream-connect-", 0).daemon().factory());
   private final LinkPoller poller = new LinkPoller(CLOSED, connecting, this::sweep);
+  private final UnreachableOsds unreachable = new UnreachableOsds();
   private Drivers.@Nullable Driver ownDriver;
 
   /** Made with the first connection to another process, if that can be. */
@@ -157,7 +158,8 @@ public final class ObjectStreamClient implements AutoCloseable {
                         osd,
                         settings,
                         routing,
-                        poller.idle()));
+                        poller.idle(),
+                        unreachable));
     if (poller.add(c) && here.isEmpty()) {
       var unused = routing.completeAsync(() -> route(osd), connecting);
     }

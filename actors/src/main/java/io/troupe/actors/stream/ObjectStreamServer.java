@@ -47,16 +47,18 @@ public final class ObjectStreamServer implements AutoCloseable {
   }
 
   /** What is had of the driver; it ends where this process stood still for too long. */
-  private record Streams(SharedAeron client, Subscription ipc, Subscription udp)
+  private record Streams(
+      SharedAeron client, Subscription ipc, Subscription udp, ExclusivePublication prototype)
       implements AutoCloseable {
-    static Streams open(String directory, String address) {
+    static Streams open(String directory, String address, ResponseChannel responses) {
       SharedAeron client = SharedAeron.of(directory);
       try {
         Aeron a = client.aeron();
         return new Streams(
             client,
             a.addSubscription(ReplyChannel.IPC, REQUEST_STREAM),
-            a.addSubscription(ReplyChannel.udp(address), REQUEST_STREAM));
+            a.addSubscription(ReplyChannel.udp(address), REQUEST_STREAM),
+            a.addExclusivePublication(responses.prototype(), REQUEST_STREAM));
       } catch (RuntimeException e) {
         client.close();
         throw e;
@@ -69,7 +71,7 @@ public final class ObjectStreamServer implements AutoCloseable {
 
     @Override
     public void close() {
-      CloseHelper.quietCloseAll(ipc, udp, client);
+      CloseHelper.quietCloseAll(ipc, udp, prototype, client);
     }
   }
 
@@ -79,6 +81,7 @@ public final class ObjectStreamServer implements AutoCloseable {
   private final StreamSettings settings;
   private final Drivers.Driver driver;
   private final StreamEndpoint endpoint;
+  private final ResponseChannel responses;
   private final PollerIdle idle;
   private final Wakeups.Key wakeup;
   private final Reception reception;
@@ -111,8 +114,11 @@ public final class ObjectStreamServer implements AutoCloseable {
     this.settings = settings;
     this.idle = idle;
     this.driver = driver;
-    this.streams = Streams.open(driver.directory(), address);
-    this.endpoint = new StreamEndpoint(Addresses.hostId(), driver.directory(), address);
+    this.responses = new ResponseChannel(Addresses.otherFreePort(address));
+    this.streams = Streams.open(driver.directory(), address, responses);
+    this.endpoint =
+        new StreamEndpoint(
+            Addresses.hostId(), driver.directory(), address, responses.control().getPort());
     this.tunnels = new Tunnels(settings, new AeronWays(), this::fromNetwork);
     this.reception =
         new Reception(
@@ -170,8 +176,13 @@ public final class ObjectStreamServer implements AutoCloseable {
 
   /** The server that listens there, if that is one of this process and still serves. */
   static Optional<ObjectStreamServer> ofThisProcess(StreamEndpoint endpoint) {
+    // The response port is not compared, because an older DIR drops it.
     return Optional.ofNullable(HERE.get(endpoint.driverDirectory()))
-        .filter(s -> s.endpoint.equals(endpoint) && s.isRunning());
+        .filter(
+            s ->
+                s.endpoint.hostId().equals(endpoint.hostId())
+                    && s.endpoint.udp().equals(endpoint.udp())
+                    && s.isRunning());
   }
 
   StreamSettings settings() {
@@ -279,7 +290,7 @@ public final class ObjectStreamServer implements AutoCloseable {
     reception.close();
     tunnels.retain(session -> false);
     streams.close();
-    streams = Streams.open(driver.directory(), endpoint.udp());
+    streams = Streams.open(driver.directory(), endpoint.udp(), responses);
     fromHost.retain(session -> false);
     fromNetwork.retain(session -> false);
   }
@@ -304,19 +315,31 @@ public final class ObjectStreamServer implements AutoCloseable {
     }
 
     @Override
-    public long begin(String channel, int stream) {
+    public long begin(Peer.Origin origin, String channel, int stream) {
       try {
         driver.checkRoom(1);
         Aeron aeron = streams.client.aeron();
         long way =
-            channel.equals(ReplyChannel.IPC)
-                ? aeron.asyncAddPublication(channel, stream)
-                : aeron.asyncAddExclusivePublication(channel, stream);
+            switch (channel) {
+              case ReplyChannel.IPC -> aeron.asyncAddPublication(channel, stream);
+              case ReplyChannel.RESPONSE ->
+                  aeron.asyncAddExclusivePublication(
+                      responses.replies(imageId(origin), stream), stream);
+              default -> aeron.asyncAddExclusivePublication(channel, stream);
+            };
         Wakeups.wake(Wakeups.Key.ofDriver(driver.directory()));
         return way;
       } catch (AeronException e) {
         throw new IllegalStateException(e.getMessage(), e);
       }
+    }
+
+    private long imageId(Peer.Origin origin) {
+      Image image = streams.udp.imageBySessionId(origin.session());
+      if (image == null) {
+        throw new IllegalStateException("the client has closed its stream");
+      }
+      return image.correlationId();
     }
 
     @Override

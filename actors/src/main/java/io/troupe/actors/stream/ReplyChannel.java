@@ -4,12 +4,13 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Where a client wants its replies. Of the channels that Aeron knows only two forms are accepted:
- * shared memory for a client that came through shared memory, and for others the address from which
- * they came, so that nobody can point an OSD at a third party.
+ * Where a client wants its replies. An OSD accepts three forms, so that nobody can point it at a
+ * third party: shared memory if the client came that way, a {@link ResponseChannel}, or for older
+ * clients a port at the address from which they came.
  */
 final class ReplyChannel {
   static final String IPC = "aeron:ipc";
+  static final String RESPONSE = "aeron:udp?control-mode=response";
   private static final String UDP = "aeron:udp?endpoint=";
   private static final Pattern ADDRESS =
       Pattern.compile("(\\d{1,3}(?:\\.\\d{1,3}){3}|\\[[0-9a-fA-F:.]{2,45}])(?::(\\d{1,5}))");
@@ -31,6 +32,9 @@ final class ReplyChannel {
       if (!channel.equals(source)) {
         throw new IllegalArgumentException("channel " + channel + " of a client at " + source);
       }
+      return;
+    }
+    if (channel.equals(RESPONSE)) {
       return;
     }
     if (!channel.startsWith(UDP)) {

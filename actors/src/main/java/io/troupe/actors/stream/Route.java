@@ -9,6 +9,7 @@ import java.util.Optional;
 /**
  * How a client reaches an OSD and is reached by it.
  *
+ * @param responses empty for shared memory, and for an older OSD, which sends to {@code replies}
  * @param alarm by which this process can be woken, where there is one
  * @param ownDriver this process's driver, if the route goes through the network
  */
@@ -16,6 +17,7 @@ record Route(
     SharedAeron client,
     String requests,
     String replies,
+    Optional<ResponseChannel> responses,
     Wakeups.Key listener,
     Optional<Path> alarm,
     Optional<Drivers.Driver> ownDriver)
@@ -32,6 +34,7 @@ record Route(
         SharedAeron.of(osd.driverDirectory()),
         ReplyChannel.IPC,
         ReplyChannel.IPC,
+        Optional.empty(),
         new Wakeups.Key(osd.driverDirectory(), ObjectStreamServer.REQUEST_STREAM),
         alarm,
         Optional.empty());
@@ -42,15 +45,34 @@ record Route(
     own.checkRoom(2); // requests go out by one, replies come in by another
     InetSocketAddress there = Addresses.resolve(osd.udp());
     String here = Addresses.freePortTowards(there);
+    Optional<ResponseChannel> responses =
+        osd.responsePort() == 0
+            ? Optional.empty()
+            : Optional.of(
+                new ResponseChannel(new InetSocketAddress(there.getAddress(), osd.responsePort())));
     SharedAeron client = SharedAeron.of(own.directory());
     own.remotePeers.incrementAndGet();
     return new Route(
         client,
         ReplyChannel.udp(Addresses.text(there)),
         ReplyChannel.udp(here),
+        responses,
         Wakeups.Key.ofDriver(own.directory()),
         Optional.empty(),
         Optional.of(own));
+  }
+
+  String subscription(int replyStream) {
+    return responses.map(r -> r.subscription(replies, replyStream)).orElse(replies);
+  }
+
+  String publication(long subscriptionId) {
+    return responses.isPresent() ? ResponseChannel.requests(requests, subscriptionId) : requests;
+  }
+
+  /** The {@link ReplyChannel} that the client asks the OSD for. */
+  String replyChannel() {
+    return responses.isPresent() ? ReplyChannel.RESPONSE : replies;
   }
 
   boolean sameHost() {

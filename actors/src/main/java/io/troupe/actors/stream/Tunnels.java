@@ -33,7 +33,7 @@ final class Tunnels implements FragmentHandler {
   interface Ways {
     String source(Peer.Origin origin);
 
-    long begin(String channel, int stream);
+    long begin(Peer.Origin origin, String channel, int stream);
 
     Optional<FrameSink> madeInSharedMemory(long way, int stream);
 
@@ -106,8 +106,9 @@ final class Tunnels implements FragmentHandler {
       if (asked.stream() < Frame.FIRST_REPLY_STREAM) {
         throw new IllegalArgumentException("stream " + asked.stream());
       }
-      ReplyChannel.check(asked.channel(), ways.source(new Peer.Origin(false, session)));
-      long way = ways.begin(asked.channel(), asked.stream());
+      Peer.Origin origin = new Peer.Origin(false, session);
+      ReplyChannel.check(asked.channel(), ways.source(origin));
+      long way = ways.begin(origin, asked.channel(), asked.stream());
       Known k = new Known(Tunnel.accept(settings, plain.get()), asked, way, System.nanoTime());
       known.put(session, k);
       opening.add(k);
@@ -192,7 +193,7 @@ final class Tunnels implements FragmentHandler {
       public long begin(Peer.Origin origin, String channel, int stream) {
         Known k = origin.sameHost() ? null : known.get(origin.session());
         if (k == null && (origin.sameHost() || security.mode().takesPlain())) {
-          return ways.begin(channel, stream);
+          return ways.begin(origin, channel, stream);
         }
         // A second one with the same way would get the stream below the tunnel.
         if (k == null || chosen.putIfAbsent(k.way, k.tunnel) != null) {

@@ -60,10 +60,7 @@ final class ObjectBatchTest {
                 ? ObjectStreamClient.startBesideServers(settings)
                 : ObjectStreamClient.start(settings)) {
       StreamEndpoint near = server.endpoint();
-      StreamEndpoint osd =
-          transport.equals("udp")
-              ? new StreamEndpoint("elsewhere", near.driverDirectory(), near.udp())
-              : near;
+      StreamEndpoint osd = transport.equals("udp") ? near.withHostId("elsewhere") : near;
       done =
           client
               .transfer(osd, batch.request(), memory)

@@ -76,7 +76,7 @@ final class ObjectStreamTest {
 
   private StreamEndpoint endpoint(boolean sameHost) {
     StreamEndpoint e = server.endpoint();
-    return sameHost ? e : new StreamEndpoint("elsewhere", e.driverDirectory(), e.udp());
+    return sameHost ? e : e.withHostId("elsewhere");
   }
 
   private static ObjectRequest request(ObjectRequest.Kind kind, long object, int at, int length) {

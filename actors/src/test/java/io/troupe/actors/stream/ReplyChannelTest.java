@@ -9,6 +9,7 @@ final class ReplyChannelTest {
   @ParameterizedTest
   @CsvSource({
     "aeron:ipc, aeron:ipc",
+    "aeron:udp?control-mode=response, 10.0.0.7:51234",
     "aeron:udp?endpoint=10.0.0.7:40001, 10.0.0.7:51234",
     "aeron:udp?endpoint=[fe80::1]:40001, [fe80::1]:51234"
   })
@@ -21,7 +22,9 @@ final class ReplyChannelTest {
     // not the way on which it came
     "aeron:ipc, 10.0.0.7:51234",
     "aeron:udp?endpoint=10.0.0.7:40001, aeron:ipc",
+    "aeron:udp?control-mode=response, aeron:ipc",
     // somebody else
+    "aeron:udp?control-mode=response|endpoint=10.0.0.8:40001, 10.0.0.7:51234",
     "aeron:udp?endpoint=10.0.0.8:40001, 10.0.0.7:51234",
     "aeron:udp?endpoint=224.0.1.1:40001, 10.0.0.7:51234",
     // anything but an address and a port

@@ -38,7 +38,8 @@ final class ServerProcess implements AutoCloseable {
               }
             });
     StreamEndpoint e = server.endpoint();
-    System.out.println("endpoint " + e.hostId() + " " + e.driverDirectory() + " " + e.udp());
+    System.out.printf(
+        "endpoint %s %s %s %s%n", e.hostId(), e.driverDirectory(), e.udp(), e.responsePort());
     // Ends with the one who started it.
     int end = System.in.read();
     assert end < 0;
@@ -70,7 +71,8 @@ final class ServerProcess implements AutoCloseable {
     for (String line = out.readLine(); line != null; line = out.readLine()) {
       if (line.startsWith("endpoint ")) {
         String[] words = line.split(" ", -1);
-        return new ServerProcess(p, new StreamEndpoint(words[1], words[2], words[3]));
+        return new ServerProcess(
+            p, new StreamEndpoint(words[1], words[2], words[3], Integer.parseInt(words[4])));
       }
     }
     p.destroyForcibly();
@@ -78,9 +80,7 @@ final class ServerProcess implements AutoCloseable {
   }
 
   StreamEndpoint endpoint(boolean sameHost) {
-    return sameHost
-        ? endpoint
-        : new StreamEndpoint("elsewhere", endpoint.driverDirectory(), endpoint.udp());
+    return sameHost ? endpoint : endpoint.withHostId("elsewhere");
   }
 
   /** kill -9. */

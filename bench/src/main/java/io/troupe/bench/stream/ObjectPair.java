@@ -50,8 +50,7 @@ final class ObjectPair implements Exchange, AutoCloseable {
   /** Takes the server for one of another host. */
   static ObjectPair overUdp(ObjectServer server) {
     StreamEndpoint e = server.endpoint();
-    return new ObjectPair(
-        new StreamEndpoint("not-" + e.hostId(), e.driverDirectory(), e.udp()), server);
+    return new ObjectPair(e.withHostId("not-" + e.hostId()), server);
   }
 
   @Override

@@ -82,14 +82,20 @@ final class EncryptedStreamsTest {
     ObjectStreamServer server =
         ObjectStreamServer.start(settings(security), "127.0.0.1", this::serve);
     open.add(server);
+    StreamEndpoint real = server.endpoint();
+    return new StreamEndpoint(
+        "elsewhere",
+        real.driverDirectory(),
+        "127.0.0.1:" + relayTo(real.udp()),
+        relayTo("127.0.0.1:" + real.responsePort()));
+  }
+
+  private int relayTo(String address) throws IOException {
     DatagramSocket way = new DatagramSocket(0, InetAddress.getLoopbackAddress());
     way.setReceiveBufferSize(4 << 20);
     open.add(way);
-    Thread.ofPlatform()
-        .daemon()
-        .start(() -> relay(way, ClusterNode.socket(server.endpoint().udp())));
-    return new StreamEndpoint(
-        "elsewhere", server.endpoint().driverDirectory(), "127.0.0.1:" + way.getLocalPort());
+    Thread.ofPlatform().daemon().start(() -> relay(way, ClusterNode.socket(address)));
+    return way.getLocalPort();
   }
 
   private void serve(ObjectRequest r, MemorySegment payload, Responder responder) {
@@ -173,13 +179,20 @@ final class EncryptedStreamsTest {
   }
 
   @Test
+  void worksWithoutAResponsePortAsOlderPeersDo() throws IOException {
+    StreamEndpoint osd = osd(KEYS.security(Mode.TLS));
+    StreamEndpoint older = new StreamEndpoint(osd.hostId(), osd.driverDirectory(), osd.udp());
+    ObjectStreamClient client = client(KEYS.security(Mode.TLS));
+
+    Eventually.holds("written", LIMIT, () -> writes(client, older, 1, 4096));
+  }
+
+  @Test
   void sendsAnEncryptedMibInAtMost25SystemCalls() {
     ObjectStreamServer server =
         ObjectStreamServer.start(settings(KEYS.security(Mode.TLS)), "127.0.0.1", this::serve);
     open.add(server);
-    StreamEndpoint osd =
-        new StreamEndpoint(
-            "elsewhere", server.endpoint().driverDirectory(), server.endpoint().udp());
+    StreamEndpoint osd = server.endpoint().withHostId("elsewhere");
     ObjectStreamClient client = client(KEYS.security(Mode.TLS));
     byte[] read = new byte[1 << 20];
     Eventually.holds("written", LIMIT, () -> writes(client, osd, 1, read.length));
