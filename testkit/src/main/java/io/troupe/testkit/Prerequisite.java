@@ -26,6 +26,7 @@ public enum Prerequisite {
   FIO("fio", () -> isInstalled("fio")),
   GIT("git", () -> isInstalled("git")),
   IPROUTE("iproute2", () -> isInstalled("ip")),
+  NFTABLES("nftables", () -> isInstalled("nft")),
   PYTHON("python3", () -> isInstalled("python3")),
   SLAPD(
       "slapd", () -> Files.exists(Path.of("/etc/ldap/schema/nis.schema")) && isInstalled("slapd")),
