@@ -18,7 +18,7 @@ import java.time.Duration;
  * @param staleness how old relaxed reads may be; 100 ms to 1 h
  * @param unsyncedMemoryBytes for copies of what no sync has covered, to be written again where an
  *     OSD is lost; 0 to keep none, up to 64 GiB
- * @param clientHost the address by which nodes reach a client that is outside of the cluster
+ * @param clientHost the address at which nodes of release 0.2 reach a trusted client
  * @param isHard no timeout ends a call: it waits until it is answered
  */
 public record GatewaySettings(

@@ -3,9 +3,11 @@ package io.troupe.sharding;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Role;
+import io.troupe.actors.id.NodeId;
 import io.troupe.actors.security.Security;
 import io.troupe.sharding.directory.DirectoryReplicas;
 import io.troupe.sharding.joining.Joining;
+import io.troupe.sharding.link.NodePort;
 import io.troupe.sharding.security.Artery;
 import java.io.IOException;
 import java.net.DatagramSocket;
@@ -92,10 +94,10 @@ public final class ClusterNode {
                     roles))
             .withFallback(s.config());
     s.seeds().forEach(ClusterNode::address);
-    ActorSystem<SpawnProtocol.Command> system =
-        ActorSystem.create(SpawnProtocol.create(), SYSTEM, Artery.setup(config, security));
+    ActorSystem<SpawnProtocol.Command> system = createSystem(config, security, s.node());
     boolean joined = false;
     try {
+      NodePort.of(system).ifPresent(port -> port.start(system));
       first.accept(system);
       Joining.join(system, s, limit);
       joined = true;
@@ -104,6 +106,29 @@ public final class ClusterNode {
       if (!joined) {
         // Whoever was interrupted must not wait again; the system ends by itself.
         system.terminate();
+      }
+    }
+  }
+
+  private static ActorSystem<SpawnProtocol.Command> createSystem(
+      Config own, Security security, NodeId node) {
+    Config config = own.withFallback(ConfigFactory.defaultReference());
+    if (!Artery.allowsLinks(config, security)) {
+      return ActorSystem.create(SpawnProtocol.create(), SYSTEM, Artery.setup(config, security));
+    }
+    NodePort port = NodePort.bind(config, security, node);
+    boolean created = false;
+    try {
+      ActorSystem<SpawnProtocol.Command> system =
+          ActorSystem.create(
+              SpawnProtocol.create(),
+              SYSTEM,
+              Artery.setup(port.configure(config), security).and(port));
+      created = true;
+      return system;
+    } finally {
+      if (!created) {
+        port.close();
       }
     }
   }

@@ -1,69 +1,113 @@
 package io.troupe.gateway.client;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
-import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.gateway.GatewaySettings;
+import io.troupe.gateway.ports.Entrances;
+import io.troupe.gateway.ports.FirstAnswer;
+import io.troupe.gateway.ports.LinkContext;
+import io.troupe.gateway.ports.NodeLinks;
 import io.troupe.gateway.ports.OutsidePort;
 import io.troupe.sharding.ClusterNode;
+import io.troupe.sharding.NewestView;
 import io.troupe.sharding.downing.Door;
+import io.troupe.sharding.link.Introduction;
+import io.troupe.sharding.security.Artery;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
-import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.apache.pekko.actor.typed.SpawnProtocol;
 import org.slf4j.LoggerFactory;
 
-/** A client's way to the cluster from outside. Thread-safe. */
-sealed interface Remote extends AutoCloseable permits Outside, Guest {
+/** A client's connection to the cluster from outside, whatever its key. Thread-safe. */
+final class Remote implements AutoCloseable {
   /** How long a client tries to connect before it checks whether more time can help. */
-  Duration CONNECT_ROUND = Duration.ofSeconds(10);
+  private static final Duration CONNECT_ROUND = Duration.ofSeconds(10);
 
-  int REQUESTS_PER_ROUND = 10;
+  private static final int REQUESTS_PER_ROUND = 10;
 
-  /** Before others are asked, too, than the node that has answered last. */
-  Duration HEAD_START = Duration.ofSeconds(1);
+  private final Entrances entrances;
+  private final ClientKey key;
+  private final Optional<ActorSystem<?>> system;
+  private final NodeLinks links;
+  private final OutsidePort port;
+
+  private Remote(
+      Entrances entrances, ClientKey key, GatewaySettings settings, boolean hasSessions) {
+    this.entrances = entrances;
+    this.key = key;
+    this.system = hasSessions ? Optional.of(localSystem(key)) : Optional.empty();
+    LinkContext context =
+        system.isPresent()
+            ? new LinkContext.OfSystem(system.get())
+            : new LinkContext.Standalone(
+                key.security(), KryoSerializer.withoutActorSystem(), key.config());
+    NewestView view = new NewestView();
+    this.links = new NodeLinks(context, view::get, entrances);
+    this.port =
+        new OutsidePort(
+            links,
+            view,
+            key.security().grant(),
+            settings.metadataAttempt(),
+            settings.requestTimeout(),
+            settings.volumeTimeout());
+  }
+
+  private static ActorSystem<?> localSystem(ClientKey key) {
+    Config local =
+        ConfigFactory.parseMap(Map.of("pekko.actor.provider", "local")).withFallback(key.config());
+    return ActorSystem.create(
+        SpawnProtocol.create(), ClusterNode.SYSTEM, Artery.setup(local, key.security()));
+  }
 
   /**
    * Finds a node.
    *
    * @param addresses of nodes, with commas between them
+   * @param hasSessions false saves the start of an ActorSystem
    * @throws FsException as {@link TroupeClient#connect(String, Config)}
    */
-  static Remote connect(String addresses, Config config, GatewaySettings settings) {
+  static Remote connect(
+      String addresses, Config config, GatewaySettings settings, boolean hasSessions) {
     Entrances entrances = new Entrances(addresses);
     List<String> told = entrances.inTurn(DirectoryView.EMPTY);
     if (told.stream().allMatch(node -> ClusterNode.socket(node).isUnresolved())) {
       throw new FsException(
           Errno.EIO, "no node answers at " + entrances.told() + ": the name has no address");
     }
-    return connect(entrances, config, settings, true)
-        .or(() -> connect(entrances, config, settings, false))
+    return connect(entrances, config, settings, hasSessions, true)
+        .or(() -> connect(entrances, config, settings, hasSessions, false))
         .orElseThrow();
   }
 
   /** Empty where it {@code yields} to another key that has turned up meanwhile. */
   private static Optional<Remote> connect(
-      Entrances entrances, Config config, GatewaySettings settings, boolean yields) {
+      Entrances entrances,
+      Config config,
+      GatewaySettings settings,
+      boolean hasSessions,
+      boolean yields) {
     List<String> told = entrances.inTurn(DirectoryView.EMPTY);
     ClientKey key = ClientKey.of(config, told);
-    Remote remote =
-        key.security().grant().isPresent()
-            ? new Guest(entrances, key, settings)
-            : new Outside(entrances, key, settings);
+    Remote remote = new Remote(entrances, key, settings, hasSessions);
     boolean connected = false;
     try {
       AtomicBoolean hasAsked = new AtomicBoolean();
@@ -77,11 +121,10 @@ sealed interface Remote extends AutoCloseable permits Outside, Guest {
               remote::diagnose,
               CONNECT_ROUND,
               settings.metadataTimeout(),
-              System::nanoTime);
+              remote.links.clock()::nanos);
       if (!connected) {
         return Optional.empty();
       }
-      remote.connected();
       key.keepFresh(remote.port()::view);
       return Optional.of(remote);
     } catch (InterruptedException e) {
@@ -89,8 +132,7 @@ sealed interface Remote extends AutoCloseable permits Outside, Guest {
       throw new FsException(Errno.EINTR, "interrupted while connecting to " + entrances.told());
     } finally {
       if (!connected) {
-        remote.port().close();
-        remote.system().terminate();
+        remote.close();
       }
     }
   }
@@ -136,25 +178,22 @@ sealed interface Remote extends AutoCloseable permits Outside, Guest {
   }
 
   /** The first node that listens. Each gets two probes, because a busy client can miss a reply. */
-  static Optional<String> firstListening(List<String> nodes) {
+  private static Optional<String> firstListening(List<String> nodes) {
     return Stream.concat(nodes.stream(), nodes.stream()).filter(Remote::listens).findFirst();
   }
 
-  /** Waits for one that was told to end. */
-  static void awaitEnd(ActorSystem<?> system) {
-    try {
-      system.getWhenTerminated().toCompletableFuture().get(10, TimeUnit.SECONDS);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-    } catch (ExecutionException | TimeoutException e) {
-      LoggerFactory.getLogger(Remote.class).warn("event=terminate-timeout");
-    }
+  OutsidePort port() {
+    return port;
   }
 
-  OutsidePort port();
+  NodeLinks links() {
+    return links;
+  }
 
-  /** The one that is of use now. */
-  ActorSystem<?> system();
+  /** Only for a connection with sessions. */
+  ActorSystem<?> system() {
+    return system.orElseThrow();
+  }
 
   /**
    * Why no node answers.
@@ -164,22 +203,51 @@ sealed interface Remote extends AutoCloseable permits Outside, Guest {
   record Diagnosis(String message, boolean mayBeLoad) {}
 
   /** Probes the nodes; blocks for some seconds. */
-  Diagnosis diagnose();
+  private Diagnosis diagnose() {
+    String none = "no node answers at " + entrances.told();
+    Optional<String> listening = firstListening(entrances.inTurn(DirectoryView.EMPTY));
+    String address = listening.orElseGet(entrances::last);
+    InetSocketAddress socket = ClusterNode.socket(address);
+    if (socket.isUnresolved()) {
+      return new Diagnosis(none + ": the name has no address", false);
+    }
+    Door.Answer probed =
+        listening.isPresent()
+            ? Door.Answer.OPENED
+            : Door.knock(socket).toCompletableFuture().join();
+    return switch (probed) {
+      case REFUSED -> new Diagnosis(none + "; is one running there?", false);
+      case NONE -> new Diagnosis(none + ": the host is unreachable", false);
+      case OPENED -> diagnoseListener(none, address);
+    };
+  }
 
-  /** Called after the cluster's first answer. */
-  default void connected() {}
+  private Diagnosis diagnoseListener(String none, String address) {
+    try {
+      Introduction node = links.probe(address).join();
+      return new Diagnosis(none + whySilent(node), node.waitsFor().isEmpty());
+    } catch (CompletionException e) {
+      String cause = Objects.requireNonNullElse(e.getCause(), e).getMessage();
+      return key.whyRefused(address)
+          .map(refusal -> new Diagnosis(refusal, false))
+          .orElseGet(
+              () -> new Diagnosis(none + ", though a process listens there: " + cause, true));
+    }
+  }
 
-  /**
-   * Called every second or so: learns what is new of the cluster, and finds out whether it listens.
-   *
-   * @param renewed told when all sessions are to begin anew, and in which ActorSystem
-   */
-  void tick(Consumer<ActorSystem<?>> renewed);
-
-  default void began(ActorRef<SessionEvent> session) {}
-
-  default void ended(ActorRef<SessionEvent> session) {}
+  static String whySilent(Introduction node) {
+    if (!node.waitsFor().isEmpty()) {
+      return " yet: it waits for " + node.waitsFor();
+    }
+    return node.serves()
+        ? ": the one there does not reach the directory; is a node with role dir running?"
+        : " yet: it is still starting";
+  }
 
   @Override
-  void close();
+  public void close() {
+    port.close();
+    key.close();
+    system.ifPresent(LinkContext::terminate);
+  }
 }

@@ -17,7 +17,6 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
-import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
@@ -25,24 +24,15 @@ import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.fs.Features;
+import io.troupe.gateway.io.AwakeClock;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.ports.ClusterPort;
-import io.troupe.gateway.ports.GuestLinks;
-import io.troupe.gateway.ports.LinkContext;
-import io.troupe.gateway.ports.OutsidePort;
-import io.troupe.sharding.NewestView;
 import java.time.Duration;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The calls of {@link TroupeClient} that only the DIR answers: status, volumes and membership. They
@@ -50,28 +40,24 @@ import org.slf4j.LoggerFactory;
  * class. Asynchronous and thread-safe; stages fail with an {@link FsException}.
  */
 public final class TroupeAdmin implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(TroupeAdmin.class);
-
-  /** How long the first node may take to answer by a link, before all nodes are tried. */
-  private static final Duration LINK_LIMIT = Duration.ofSeconds(5);
-
   /** How long an MRC may take to describe a root directory. */
   private static final Duration ROOT_LIMIT = Duration.ofSeconds(5);
 
   private final ClusterPort cluster;
   private final Config config;
+  private final AwakeClock clock;
   private final Runnable disconnect;
 
-  TroupeAdmin(ClusterPort cluster, Config config, Runnable disconnect) {
+  TroupeAdmin(ClusterPort cluster, Config config, AwakeClock clock, Runnable disconnect) {
     this.cluster = cluster;
     this.config = config;
+    this.clock = clock;
     this.disconnect = disconnect;
   }
 
   /**
-   * Connects to a cluster. A client with a key uses a request link to the first address, and starts
-   * no ActorSystem. If that node does not answer, runs release 0.2 or has no keys, this connects
-   * and fails as {@link TroupeClient#connect(String, Config)} does.
+   * Connects and fails as {@link TroupeClient#connect(String, Config)} does, but starts no
+   * ActorSystem.
    *
    * @param address {@code host:port} of a node, or {@code host} for port 2551, with commas between
    *     several
@@ -81,51 +67,8 @@ public final class TroupeAdmin implements AutoCloseable {
     JvmOptions.check();
     Config complete = Defaults.complete(config);
     GatewaySettings settings = GatewaySettings.of(complete.getConfig("troupe.gateway"));
-    return byLink(new Entrances(address), complete, settings)
-        .orElseGet(
-            () -> {
-              Remote remote = Remote.connect(address, complete, settings);
-              return new TroupeAdmin(remote.port(), complete, remote::close);
-            });
-  }
-
-  private static Optional<TroupeAdmin> byLink(
-      Entrances entrances, Config config, GatewaySettings settings) {
-    ClientKey key = ClientKey.of(config, entrances.inTurn(DirectoryView.EMPTY));
-    if (!key.security().mode().speaksTls()) {
-      return Optional.empty();
-    }
-    NewestView view = new NewestView();
-    LinkContext context =
-        new LinkContext.Standalone(key.security(), KryoSerializer.withoutActorSystem(), config);
-    OutsidePort port =
-        new OutsidePort(
-            new GuestLinks(context, view::get, () -> entrances.inTurn(view.get()), news -> {}),
-            view,
-            key.security().grant(),
-            settings.metadataAttempt(),
-            settings.requestTimeout(),
-            settings.volumeTimeout());
-    try {
-      port.refresh().toCompletableFuture().get(LINK_LIMIT.toMillis(), TimeUnit.MILLISECONDS);
-    } catch (ExecutionException | TimeoutException e) {
-      LOG.debug("node={} event=no-request-link cause=\"{}\"", entrances.last(), e.toString());
-      port.close();
-      return Optional.empty();
-    } catch (InterruptedException e) {
-      port.close();
-      Thread.currentThread().interrupt();
-      throw new FsException(Errno.EINTR, "interrupted while connecting to " + entrances.told());
-    }
-    key.keepFresh(port::view);
-    return Optional.of(
-        new TroupeAdmin(
-            port,
-            config,
-            () -> {
-              port.close();
-              key.close();
-            }));
+    Remote remote = Remote.connect(address, complete, settings, false);
+    return new TroupeAdmin(remote.port(), complete, remote.links().clock(), remote::close);
   }
 
   /** See {@link TroupeClient#createVolume(String, VolumePolicy, int, int)}. */
@@ -149,7 +92,7 @@ public final class TroupeAdmin implements AutoCloseable {
           return cluster.askDirectory(
               r -> new DirectoryCommand.CreateVolume(name, decided, metadata, partitions, r, id));
         };
-    return unwrap(new VolumeCreation(cluster::refresh, request).run());
+    return unwrap(new VolumeCreation(cluster::refresh, request, clock::nanos).run());
   }
 
   /**
@@ -159,7 +102,7 @@ public final class TroupeAdmin implements AutoCloseable {
    */
   public CompletionStage<Integer> rootReplicas(VolumeRecord volume) {
     CompletionStage<Result<FileDescription>> root =
-        new Retry(Timer.ofCommonPool(), ROOT_LIMIT)
+        new Retry(Timer.ofCommonPool(clock), ROOT_LIMIT)
             .whileUnanswered(
                 () ->
                     cluster.askVolume(

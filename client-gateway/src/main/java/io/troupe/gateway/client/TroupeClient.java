@@ -30,6 +30,7 @@ import io.troupe.gateway.backlog.BacklogDirectory;
 import io.troupe.gateway.backlog.BacklogShelf;
 import io.troupe.gateway.content.KeptMemory;
 import io.troupe.gateway.fs.VolumeFileSystem;
+import io.troupe.gateway.io.AwakeClock;
 import io.troupe.gateway.io.BatchingIo;
 import io.troupe.gateway.io.BoundedIo;
 import io.troupe.gateway.io.HeldCapabilities;
@@ -61,7 +62,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Consumer;
-import java.util.function.Supplier;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.PoisonPill;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -84,8 +84,10 @@ public final class TroupeClient implements AutoCloseable {
   /** What a file system was before its client began anew, until that has told what is open. */
   private record Former(VolumeFileSystem fs, ActorRef<SessionEvent> session) {}
 
-  private final Supplier<ActorSystem<?>> system;
+  private final ActorSystem<?> system;
   private final Optional<Remote> outside;
+  private final Optional<RemoteSessions> sessions;
+  private final AwakeClock clock;
   private final ClusterPort cluster;
   private final TroupeAdmin admin;
   private final Duration reportInterval;
@@ -101,22 +103,24 @@ public final class TroupeClient implements AutoCloseable {
   private final Map<VolumeFileSystem, ActorRef<SessionEvent>> open = new ConcurrentHashMap<>();
 
   private final List<Former> formers = new CopyOnWriteArrayList<>();
-  private Cancellable reporter;
+  private final Cancellable reporter;
 
   private TroupeClient(
-      Supplier<ActorSystem<?>> system,
+      ActorSystem<?> system,
       Optional<Remote> outside,
       ClusterPort cluster,
       GatewaySettings settings) {
-    Config config = system.get().settings().config();
+    Config config = system.settings().config();
     MetadataDurability durability = MetadataDurability.of(config.getConfig("troupe.mrc"));
     this.system = system;
     this.outside = outside;
+    this.sessions = outside.map(o -> new RemoteSessions(system, o.links()));
     this.cluster = cluster;
-    this.admin = new TroupeAdmin(cluster, config, () -> {});
     this.reportInterval = settings.reportInterval();
-    this.streams = ObjectStreamClient.startBesideServers(StreamSettings.of(system.get()));
-    Timer timer = Timer.of(system);
+    this.streams = ObjectStreamClient.startBesideServers(StreamSettings.of(system));
+    this.clock = outside.map(o -> o.links().clock()).orElseGet(AwakeClock::start);
+    this.admin = new TroupeAdmin(cluster, config, clock, () -> {});
+    Timer timer = Timer.of(system, clock);
     Retry withMrcs =
         new Retry(timer, settings.metadataTimeout(), settings.metadataTimeout(), settings.isHard());
     this.mrc = new Mrc(cluster, withMrcs, durability);
@@ -144,11 +148,12 @@ public final class TroupeClient implements AutoCloseable {
             timer);
     boolean started = false;
     try {
-      this.reporter = startReporter(system.get());
+      this.reporter = startReporter(system);
       started = true;
     } finally {
       if (!started) {
         streams.close();
+        clock.close();
       }
     }
   }
@@ -186,7 +191,7 @@ public final class TroupeClient implements AutoCloseable {
         GatewaySettings.of(
             gateway.withFallback(node.settings().config().getConfig("troupe.gateway")));
     return new TroupeClient(
-        () -> node,
+        node,
         Optional.empty(),
         new MemberPort(
             entities,
@@ -202,7 +207,7 @@ public final class TroupeClient implements AutoCloseable {
    * {@code application.conf} of its own, or in system properties, overrides them.
    *
    * @param address {@code host:port} of a node, or {@code host} for port 2551, with commas between
-   *     several; it has to be able to connect back
+   *     several
    * @throws FsException EIO if no node admits this client within 10 s, or within {@code
    *     troupe.gateway.metadata-timeout} while a node listens but does not answer; EACCES if its
    *     key cannot be read or has expired
@@ -219,7 +224,7 @@ public final class TroupeClient implements AutoCloseable {
    * was open may be gone by then.
    *
    * @param address {@code host:port} of a node, or {@code host} for port 2551, with commas between
-   *     several; it has to be able to connect back
+   *     several
    * @param config overrides the documented settings
    * @throws FsException EIO if no node admits this client within 10 s, or within {@code
    *     troupe.gateway.metadata-timeout} while a node listens but does not answer; EACCES if its
@@ -231,11 +236,11 @@ public final class TroupeClient implements AutoCloseable {
     JvmOptions.check();
     Config complete = Defaults.complete(config);
     GatewaySettings settings = GatewaySettings.of(complete.getConfig("troupe.gateway"));
-    Remote outside = Remote.connect(address, complete, settings);
+    Remote outside = Remote.connect(address, complete, settings, true);
     boolean made = false;
     try {
       TroupeClient client =
-          new TroupeClient(outside::system, Optional.of(outside), outside.port(), settings);
+          new TroupeClient(outside.system(), Optional.of(outside), outside.port(), settings);
       made = true;
       return client;
     } finally {
@@ -246,6 +251,14 @@ public final class TroupeClient implements AutoCloseable {
   }
 
   private void tick() {
+    try {
+      report();
+    } catch (RuntimeException e) { // the scheduler would never run this task again
+      LOG.error("event=report-failed", e);
+    }
+  }
+
+  private void report() {
     DirectoryView view = cluster.view();
     open.forEach(
         (fs, session) -> {
@@ -270,29 +283,28 @@ public final class TroupeClient implements AutoCloseable {
           }
           return over;
         });
-    outside.ifPresent(o -> o.tick(this::renewed));
+    outside.ifPresent(o -> o.port().refresh());
+    sessions.ifPresent(s -> s.tick(this::renewed));
   }
 
   /**
-   * The cluster knows this client by another ActorSystem from now on: what is open is open for new
-   * sessions. The old ones go when all MRCs know that.
+   * A node has given this client's sessions up: what is open is open for new sessions. The old ones
+   * go when all MRCs know that.
    */
-  private synchronized void renewed(ActorSystem<?> by) {
-    reporter.cancel();
+  private synchronized void renewed() {
     open.replaceAll(
         (fs, former) -> {
-          ActorRef<SessionEvent> session = session(by, fs::heard);
+          ActorRef<SessionEvent> session = session(fs::heard);
           fs.continueAs(session);
           formers.add(new Former(fs, former));
           return session;
         });
-    reporter = startReporter(by);
   }
 
-  private ActorRef<SessionEvent> session(ActorSystem<?> in, Consumer<SessionEvent> client) {
+  private ActorRef<SessionEvent> session(Consumer<SessionEvent> client) {
     ActorRef<SessionEvent> session =
-        in.systemActorOf(Session.create(client), "session-" + UUID.randomUUID(), Props.empty());
-    outside.ifPresent(o -> o.began(session));
+        system.systemActorOf(Session.create(client), "session-" + UUID.randomUUID(), Props.empty());
+    sessions.ifPresent(s -> s.began(session));
     return session;
   }
 
@@ -501,9 +513,7 @@ public final class TroupeClient implements AutoCloseable {
   /** For {@link VolumeFileSystem#keepBacklogsIn}: files in a local directory. */
   public BacklogShelf shelf(VolumeId volume, Path directory) {
     return new BacklogDirectory(
-        directory,
-        BacklogDirectory.idFor(volume, cluster.grant()),
-        KryoSerializer.of(system.get()));
+        directory, BacklogDirectory.idFor(volume, cluster.grant()), KryoSerializer.of(system));
   }
 
   /** For {@link VolumeFileSystem#keepWritesIn}: files in a local directory. */
@@ -515,7 +525,6 @@ public final class TroupeClient implements AutoCloseable {
     CompletableFuture<VolumeFileSystem> made = new CompletableFuture<>();
     ActorRef<SessionEvent> session =
         session(
-            system.get(),
             event -> {
               var unused = made.thenAccept(fs -> fs.heard(event));
             });
@@ -534,7 +543,7 @@ public final class TroupeClient implements AutoCloseable {
 
   /** With a session goes what it has open at the MRC. */
   private void end(ActorRef<SessionEvent> session) {
-    outside.ifPresent(o -> o.ended(session));
+    sessions.ifPresent(s -> s.ended(session));
     Adapter.toClassic(session)
         .tell(PoisonPill.getInstance(), org.apache.pekko.actor.ActorRef.noSender());
   }
@@ -542,9 +551,7 @@ public final class TroupeClient implements AutoCloseable {
   /** Gives everything back; what was written and not flushed may be lost. */
   @Override
   public void close() {
-    synchronized (this) {
-      reporter.cancel();
-    }
+    reporter.cancel();
     open.forEach(
         (fs, session) -> {
           fs.giveUp();
@@ -553,6 +560,8 @@ public final class TroupeClient implements AutoCloseable {
     formers.forEach(former -> end(former.session()));
     streams.close();
     unsynced.close();
+    sessions.ifPresent(RemoteSessions::close);
     outside.ifPresent(Remote::close);
+    clock.close();
   }
 }

@@ -7,13 +7,13 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.gateway.fs.InodeFileSystem;
 import io.troupe.gateway.fs.OpenedFile;
+import io.troupe.gateway.io.AwakeClock;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -170,7 +170,7 @@ public final class TroupeFile implements AutoCloseable {
   @Override
   public void close() {
     try {
-      value(fs.release(handle).toCompletableFuture().get(CLOSE_SECONDS, TimeUnit.SECONDS));
+      value(AwakeClock.await(fs.release(handle).toCompletableFuture(), CLOSE_SECONDS));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new FsException(Errno.EINTR, path + ": interrupted while closing");

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -37,7 +38,8 @@ final class VolumeCreation {
   private final Supplier<CompletionStage<DirectoryView>> views;
   private final Request request;
   private final long requestId = UUID.randomUUID().getLeastSignificantBits(); // never 0
-  private final long deadline = System.nanoTime() + LIMIT.toNanos();
+  private final LongSupplier nanos;
+  private final long deadline;
   private final AtomicInteger refusals = new AtomicInteger();
 
   /** False once a DIR was asked that would answer a repetition with EEXIST. */
@@ -46,9 +48,12 @@ final class VolumeCreation {
   /** Whether a request has remained unanswered. */
   private volatile boolean mayExist;
 
-  VolumeCreation(Supplier<CompletionStage<DirectoryView>> views, Request request) {
+  VolumeCreation(
+      Supplier<CompletionStage<DirectoryView>> views, Request request, LongSupplier nanos) {
     this.views = views;
     this.request = request;
+    this.nanos = nanos;
+    this.deadline = nanos.getAsLong() + LIMIT.toNanos();
   }
 
   CompletionStage<Result<VolumeRecord>> run() {
@@ -92,7 +97,7 @@ final class VolumeCreation {
     }
     boolean isWorthRepeating =
         mayExist || errno == Errno.EIO || refusals.incrementAndGet() < MAX_REFUSALS;
-    if (isRepeatable && isWorthRepeating && System.nanoTime() - deadline < 0) {
+    if (isRepeatable && isWorthRepeating && nanos.getAsLong() - deadline < 0) {
       Executor later = CompletableFuture.delayedExecutor(PAUSE.toMillis(), TimeUnit.MILLISECONDS);
       return CompletableFuture.supplyAsync(this::run, later).thenCompose(next -> next);
     }

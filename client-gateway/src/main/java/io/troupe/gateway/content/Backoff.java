@@ -27,6 +27,11 @@ final class Backoff {
     this.limits = limits;
   }
 
+  /** The clock of the timeouts. */
+  long now() {
+    return limits.timer().awakeNanos();
+  }
+
   boolean isFailing() {
     return pauseNanos != 0;
   }
@@ -36,7 +41,7 @@ final class Backoff {
   }
 
   void succeeded() {
-    lastHeardNanos = limits.timer().nanos();
+    lastHeardNanos = now();
     if (!isPaused) {
       pauseNanos = 0;
     }
@@ -44,7 +49,7 @@ final class Backoff {
 
   /** Begins a pause; returns false instead if it is time to give up. */
   boolean failed(boolean isPeerThere) {
-    long now = limits.timer().nanos();
+    long now = now();
     if (!isFailing()) {
       failingSinceNanos = now;
     }
@@ -80,9 +85,9 @@ final class Backoff {
     isTimerSet = false;
   }
 
-  /** Whether a caller that has waited since then should get an error. */
+  /** Whether a caller that has waited since then, by {@link #now}, should get an error. */
   boolean hasTimedOut(long waitingSinceNanos) {
-    long now = limits.timer().nanos();
+    long now = now();
     long silentNanos = Math.min(now - waitingSinceNanos, now - lastHeardNanos);
     return isFailing() && !limits.isHard() && silentNanos > limits.limit().toNanos();
   }

@@ -41,7 +41,7 @@ public record Vouching(
 
   /** Then {@link #admits} is to be asked again; EDQUOT. */
   CompletionStage<Result<Done>> extend(OpenInode open, int truncateEpoch, long end) {
-    return extend(open, truncateEpoch, end, timer.nanos() + PATIENCE.toNanos());
+    return extend(open, truncateEpoch, end, timer.awakeNanos() + PATIENCE.toNanos());
   }
 
   private CompletionStage<Result<Done>> extend(
@@ -59,7 +59,7 @@ public record Vouching(
               if (!(answer instanceof Result.Failed<Done> f) || !HeldVoucher.isBusy(f)) {
                 return CompletableFuture.completedFuture(answer);
               }
-              if (timer.nanos() - until > 0) {
+              if (timer.awakeNanos() - until > 0) {
                 return CompletableFuture.completedFuture(Result.failed(Errno.EDQUOT, f.detail()));
               }
 

@@ -162,7 +162,7 @@ final class WriteSender {
       if (reason != Drain.BACKGROUND && sequence == buffer.lastSequence()) {
         buffer.sealTail();
       }
-      barriers.add(new Barrier(sequence, reason, shared.nanos(), done));
+      barriers.add(new Barrier(sequence, reason, backoff.now(), done));
     }
     pump();
     return done;

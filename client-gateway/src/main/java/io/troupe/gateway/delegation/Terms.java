@@ -112,8 +112,11 @@ final class Terms {
     if (isOver) {
       var unused = giveBack(partition);
     } else {
-      renew(partition);
-      around.timer().after(RENEW, () -> keepUp(partition));
+      try {
+        renew(partition);
+      } finally {
+        around.timer().after(RENEW, () -> keepUp(partition));
+      }
     }
   }
 

@@ -210,12 +210,12 @@ record TakeOver(
   private CompletionStage<Done> inheritLocks(Map<Long, List<Lock>> held) {
     held.forEach(locks::inherit);
     CompletableFuture<Done> told = new CompletableFuture<>();
-    awaitLocks(timer.nanos() + TELL_LIMIT.toNanos(), told);
+    awaitLocks(timer.awakeNanos() + TELL_LIMIT.toNanos(), told);
     return told;
   }
 
   private void awaitLocks(long deadlineNanos, CompletableFuture<Done> told) {
-    if (locks.hasTold() || timer.nanos() - deadlineNanos >= 0) {
+    if (locks.hasTold() || timer.awakeNanos() - deadlineNanos >= 0) {
       told.complete(Done.DONE);
     } else {
       timer.after(LOCK_POLL, () -> awaitLocks(deadlineNanos, told));

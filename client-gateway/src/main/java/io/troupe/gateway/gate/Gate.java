@@ -3,15 +3,17 @@ package io.troupe.gateway.gate;
 import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Security;
 import io.troupe.gateway.relay.DirectRequests;
+import io.troupe.gateway.relay.RelayCommand;
 import io.troupe.gateway.relay.SessionNews;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.Registry;
 import io.troupe.sharding.security.Signer;
 import java.time.Duration;
 import java.util.function.Consumer;
+import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 
-/** A node's gate: what all connections of guests share. Thread-safe. */
+/** A node's gate: what all client connections share. Thread-safe. */
 public final class Gate implements DirectRequests.Guests {
   private static final Duration TICK = Duration.ofSeconds(1);
 
@@ -35,6 +37,13 @@ public final class Gate implements DirectRequests.Guests {
         .scheduler()
         .scheduleWithFixedDelay(TICK, TICK, gate.sessions::tick, system.executionContext());
     return gate;
+  }
+
+  @Override
+  public DirectRequests.Visit ofTrusted(
+      ActorRef<RelayCommand> gateway, Consumer<SessionNews> tell) {
+    return new TrustedVisit(
+        tell, gateway, entities, Registry.get(system), Security.of(system), sessions);
   }
 
   @Override

@@ -92,7 +92,7 @@ final class GuestSessions {
   }
 
   private StandIn begin(String name, Bearer guest, Consumer<SessionNews> tell) {
-    if (counts.getOrDefault(guest.id(), 0) >= MOST_OF_A_KEY) {
+    if (guest.grant().isPresent() && counts.getOrDefault(guest.id(), 0) >= MOST_OF_A_KEY) {
       throw new SerializationException("more than " + MOST_OF_A_KEY + " sessions");
     }
     try {

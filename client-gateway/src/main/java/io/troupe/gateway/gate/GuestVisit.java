@@ -81,7 +81,7 @@ record GuestVisit(
       security.refusedRequest(guest + " " + flaw.get());
       asker.tell(Result.failed(Errno.EACCES, guest + " " + flaw.get()));
     } else if (!(command instanceof RelayCommand.ToReplica)
-        && partition.filter(p -> !keeps(p)).isPresent()) {
+        && partition.filter(p -> !keeps(registry, p)).isPresent()) {
       entities.askForNewer();
       asker.tell(
           Result.failed(Errno.EAGAIN, "this node does not keep partition " + partition.get()));
@@ -109,7 +109,7 @@ record GuestVisit(
   }
 
   /** A lock would go with its session at once, and its owner not know. */
-  private static Optional<ActorRef<SessionEvent>> locksOf(RelayCommand command) {
+  static Optional<ActorRef<SessionEvent>> locksOf(RelayCommand command) {
     return switch (Vocabulary.innermost(command)) {
       case VolumeCommand.ClaimLocks c -> Optional.of(c.session());
       case VolumeCommand.TellLocks c -> Optional.of(c.session());
@@ -134,7 +134,7 @@ record GuestVisit(
     };
   }
 
-  private boolean keeps(PartitionId partition) {
+  static boolean keeps(Registry registry, PartitionId partition) {
     return registry
         .view()
         .partition(partition)

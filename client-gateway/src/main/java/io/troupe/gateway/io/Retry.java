@@ -16,7 +16,7 @@ import java.util.function.UnaryOperator;
 
 /**
  * How long and how often what may succeed later is tried again: at intervals that double, as long
- * as the limits allow.
+ * as the limits allow. Time in which this process stands still does not count.
  *
  * @param limit for somebody who is not there
  * @param longest in all, for somebody who is there and does not get on: behind a slow disk, say,
@@ -44,7 +44,7 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
 
   /** One request, from its first attempt on. */
   public final class Tries {
-    private final long begun = timer.nanos();
+    private final long begun = timer.awakeNanos();
     private final BooleanSupplier isThere;
     private Duration next = FIRST;
 
@@ -60,7 +60,7 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
       if (isHard) {
         return limit;
       }
-      long now = timer.nanos();
+      long now = timer.awakeNanos();
       long left = Math.min(limit.toNanos() - (now - seen), longest.toNanos() - (now - begun));
       return Duration.ofNanos(Math.max(0, left));
     }
@@ -74,7 +74,7 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
 
     /** Whoever is asked has just said something. */
     public void answered() {
-      seen = timer.nanos();
+      seen = timer.awakeNanos();
     }
 
     /**
@@ -165,7 +165,7 @@ public record Retry(Timer timer, Duration limit, Duration longest, boolean isHar
           }
         };
     attempt(AWAY_OR_BUSY, () -> attempt.apply(tries.left()), again -> tries.again(next), done);
-    timer.after(interval.apply(Duration.ofNanos(timer.nanos() - tries.begun)), next);
+    timer.after(interval.apply(Duration.ofNanos(timer.awakeNanos() - tries.begun)), next);
   }
 
   /** Repeats an attempt while it fails with EAGAIN; EIO where that does not end in time. */

@@ -3,7 +3,6 @@ package io.troupe.gateway.io;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /** Time that passes, and what is to be done later. */
@@ -11,10 +10,15 @@ public interface Timer {
   /** Of no particular origin. */
   long nanos();
 
+  /** As {@link #nanos}, without this process's own standstills. For timeouts, never for leases. */
+  default long awakeNanos() {
+    return nanos();
+  }
+
   void after(Duration delay, Runnable action);
 
-  /** Of the system that is there at the time. */
-  static Timer of(Supplier<? extends ActorSystem<?>> systems) {
+  /** Uses the system's scheduler. */
+  static Timer of(ActorSystem<?> system, AwakeClock awake) {
     return new Timer() {
       @Override
       public long nanos() {
@@ -22,19 +26,28 @@ public interface Timer {
       }
 
       @Override
+      public long awakeNanos() {
+        return awake.nanos();
+      }
+
+      @Override
       public void after(Duration delay, Runnable action) {
-        ActorSystem<?> system = systems.get();
         var unused = system.scheduler().scheduleOnce(delay, action, system.executionContext());
       }
     };
   }
 
   /** For a client without an ActorSystem. */
-  static Timer ofCommonPool() {
+  static Timer ofCommonPool(AwakeClock awake) {
     return new Timer() {
       @Override
       public long nanos() {
         return System.nanoTime();
+      }
+
+      @Override
+      public long awakeNanos() {
+        return awake.nanos();
       }
 
       @Override

@@ -90,7 +90,7 @@ public final class ClientLocks {
   public ClientLocks(LockPort port, Timer timer) {
     this.port = port;
     this.timer = timer;
-    this.begunAnewNanos = timer.nanos();
+    this.begunAnewNanos = timer.awakeNanos();
   }
 
   private void granted(Waiter w) {
@@ -118,7 +118,8 @@ public final class ClientLocks {
   public CompletionStage<Result<Boolean>> lock(long inode, Lock lock, boolean waits, long request) {
     used = true;
     Waiter w =
-        new Waiter(inode, lock, waits, request, false, timer.nanos(), new CompletableFuture<>());
+        new Waiter(
+            inode, lock, waits, request, false, timer.awakeNanos(), new CompletableFuture<>());
     boolean isShared;
     synchronized (this) {
       isShared = shared.containsKey(inode);
@@ -337,7 +338,7 @@ public final class ClientLocks {
           file.told(telling, answer).forEach(this::settled);
           if (!isSettled) {
             goesOn[0] = false;
-            long now = timer.nanos();
+            long now = timer.awakeNanos();
             file.giveUp(
                     w ->
                         !w.waits()
@@ -390,7 +391,7 @@ public final class ClientLocks {
   public void tellAll() {
     List<Long> all;
     synchronized (this) {
-      begunAnewNanos = timer.nanos();
+      begunAnewNanos = timer.awakeNanos();
       shared.values().forEach(SharedFile::tellAnew);
       all = List.copyOf(shared.keySet());
     }
@@ -474,7 +475,7 @@ public final class ClientLocks {
     with(
         () -> {
           SharedFile<Waiter> file = shared.get(inode);
-          Waiter who = new Waiter(inode, NO_LOCK, true, 0, false, timer.nanos(), done);
+          Waiter who = new Waiter(inode, NO_LOCK, true, 0, false, timer.awakeNanos(), done);
           if (file == null) {
             here.run();
           }

@@ -26,9 +26,9 @@ import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
- * Asks entities, once. Answers always come, at the latest after a timeout, as values. Where nobody
- * answered, or the owner is known to be offline, that is EAGAIN of Volumes and Files, ETIMEDOUT of
- * Replicas, for those who ask again, and EIO of the DIR.
+ * Asks entities, once. Answers always come, at the latest after a timeout, as values: no method
+ * throws. Where nobody answered, or the owner is known to be offline, that is EAGAIN of Volumes and
+ * Files, ETIMEDOUT of Replicas, for those who ask again, and EIO of the DIR.
  */
 public interface ClusterPort {
   <T> CompletionStage<Result<T>> askVolume(

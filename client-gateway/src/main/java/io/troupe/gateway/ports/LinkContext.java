@@ -5,13 +5,16 @@ import io.troupe.actors.security.Security;
 import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.gateway.relay.DirectRequests;
 import java.time.Duration;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ForkJoinPool;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.typed.ActorSystem;
+import org.slf4j.LoggerFactory;
 
 /** What a client's request links need from their process. Thread-safe. */
 public sealed interface LinkContext {
@@ -29,6 +32,18 @@ public sealed interface LinkContext {
 
   default int maxMessageBytes() {
     return DirectRequests.maxBytes(config());
+  }
+
+  /** Terminates a client's ActorSystem, and waits some seconds for that. */
+  static void terminate(ActorSystem<?> system) {
+    system.terminate();
+    try {
+      system.getWhenTerminated().toCompletableFuture().get(10, TimeUnit.SECONDS);
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    } catch (ExecutionException | TimeoutException e) {
+      LoggerFactory.getLogger(LinkContext.class).warn("event=terminate-timeout");
+    }
   }
 
   /** For a client that has an ActorSystem. */

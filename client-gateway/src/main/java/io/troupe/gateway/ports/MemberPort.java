@@ -18,6 +18,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -37,7 +38,8 @@ public record MemberPort(
     if (refusal.isPresent()) {
       return refusal.get();
     }
-    return answered(entities.ask(partition, command, attempt), Errno.EAGAIN, "volume " + partition);
+    return answered(
+        () -> entities.ask(partition, command, attempt), Errno.EAGAIN, "volume " + partition);
   }
 
   @Override
@@ -50,7 +52,7 @@ public record MemberPort(
       return ClusterPort.unreachable(Errno.EAGAIN, why.get());
     }
     return answered(
-        entities.ask(node, partition, command::apply, attempt), Errno.EAGAIN, "MRC " + node);
+        () -> entities.ask(node, partition, command::apply, attempt), Errno.EAGAIN, "MRC " + node);
   }
 
   @Override
@@ -60,7 +62,7 @@ public record MemberPort(
     if (refusal.isPresent()) {
       return refusal.get();
     }
-    return answered(entities.ask(file, command, timeout), Errno.EAGAIN, "file " + file);
+    return answered(() -> entities.ask(file, command, timeout), Errno.EAGAIN, "file " + file);
   }
 
   @Override
@@ -79,17 +81,23 @@ public record MemberPort(
     if (why.isPresent()) {
       return ClusterPort.unreachable(Errno.ETIMEDOUT, why.get());
     }
-    return answered(entities.ask(osd, file, command, limit), Errno.ETIMEDOUT, "OSD " + osd);
+    return answered(() -> entities.ask(osd, file, command, limit), Errno.ETIMEDOUT, "OSD " + osd);
   }
 
   @Override
   public <T> CompletionStage<Result<T>> askDirectory(
       Function<ActorRef<Result<T>>, DirectoryCommand> command) {
-    return answered(entities.ask(command, slowTimeout), Errno.EIO, "the DIR");
+    return answered(() -> entities.ask(command, slowTimeout), Errno.EIO, "the DIR");
   }
 
   private static <T> CompletionStage<Result<T>> answered(
-      CompletionStage<Result<T>> answer, Errno unanswered, String who) {
+      Supplier<CompletionStage<Result<T>>> ask, Errno unanswered, String who) {
+    CompletionStage<Result<T>> answer;
+    try {
+      answer = ask.get();
+    } catch (RuntimeException e) {
+      return ClusterPort.unreachable(unanswered, "the request failed in the client: " + e);
+    }
     return answer.exceptionally(
         e ->
             e instanceof FsException f

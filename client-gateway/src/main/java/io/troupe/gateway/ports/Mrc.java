@@ -448,6 +448,7 @@ public final class Mrc {
             id.number()));
     AtomicBoolean asked = new AtomicBoolean(before.isPresent());
     long begun = retry.timer().nanos();
+    long begunAwake = retry.timer().awakeNanos();
     Function<ServingVolumes.Serving, CompletionStage<Result<T>>> attempt =
         s -> {
           Attempt next =
@@ -455,8 +456,7 @@ public final class Mrc {
                   id,
                   asked.getAndSet(true),
                   s.incarnation(),
-                  s.micros(
-                      (retry.isHard() ? retry.timer().nanos() : begun) + beginsWithin().toNanos()),
+                  s.micros(deadlineNanos(begunAwake)),
                   Optional.of(durability.get()));
           held.ifPresent(h -> h.asks(next));
           return ask.apply(
@@ -487,6 +487,13 @@ public final class Mrc {
                 memo.afterwards(() -> changes.giveBack(id));
               }
             });
+  }
+
+  /** A standstill of this process postpones a change's deadline as much as its timeout. */
+  private long deadlineNanos(long begunAwake) {
+    long now = retry.timer().nanos();
+    long waited = retry.isHard() ? 0 : retry.timer().awakeNanos() - begunAwake;
+    return now - waited + beginsWithin().toNanos();
   }
 
   /** For what is asked of an MRC by another way. */

@@ -19,71 +19,39 @@ import io.troupe.gateway.relay.RelayCommand;
 import io.troupe.sharding.NewestView;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
-import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.actor.typed.ActorSystem;
 
-/**
- * From outside of the cluster, through a {@link Conduit}. The view is as new as the last {@link
- * #refresh}, which also finds the gateway again after it was away.
- */
+/** The port of a client outside the cluster. The view is as new as the last {@link #refresh}. */
 public final class OutsidePort implements ClusterPort {
+  private static final Object DIR = "DIR";
+
   private volatile boolean closed;
-  private final Conduit conduit;
+  private final NodeLinks links;
   private final Optional<Grant> grant;
   private final Duration attempt;
   private final Duration timeout;
   private final Duration slowTimeout;
   private final NewestView view;
-  private final Map<OsdId, Integer> guesses = new ConcurrentHashMap<>();
-
   private final Refusals refusals = new Refusals(System::nanoTime);
 
-  public OutsidePort(
-      ActorSystem<?> system,
-      GatewayLink gateway,
-      Duration attempt,
-      Duration timeout,
-      Duration slowTimeout) {
-    this(
-        view -> new GatewayConduit(system, gateway, view::get, timeout),
-        new NewestView(),
-        Optional.empty(),
-        attempt,
-        timeout,
-        slowTimeout);
-  }
-
   /**
-   * The port of a client that uses request links only.
+   * Takes over the links.
    *
-   * @param view which the links go by
+   * @param view the one that the links use
    */
   public OutsidePort(
-      GuestLinks links,
+      NodeLinks links,
       NewestView view,
       Optional<Grant> grant,
       Duration attempt,
       Duration timeout,
       Duration slowTimeout) {
-    this(same -> links, view, grant, attempt, timeout, slowTimeout);
-  }
-
-  private OutsidePort(
-      Function<NewestView, Conduit> conduit,
-      NewestView view,
-      Optional<Grant> grant,
-      Duration attempt,
-      Duration timeout,
-      Duration slowTimeout) {
-    this.conduit = conduit.apply(view);
+    this.links = links;
     this.view = view;
     this.grant = grant;
     this.attempt = attempt;
@@ -91,39 +59,22 @@ public final class OutsidePort implements ClusterPort {
     this.slowTimeout = slowTimeout;
   }
 
-  /**
-   * Goes another way from now on, if the gateway is found there.
-   *
-   * @param system asks; the one before is still used for what was asked earlier
-   * @return whether it was found
-   */
-  public CompletionStage<Boolean> moveTo(ActorSystem<?> system, GatewayLink gateway) {
-    return conduit instanceof GatewayConduit through
-        ? through.moveTo(system, gateway)
-        : CompletableFuture.completedFuture(false);
-  }
-
   /** Whoever asks from now on is told that the client is closed. */
   public void close() {
     closed = true;
-    conduit.close();
+    links.close();
   }
 
-  /**
-   * Asks once.
-   *
-   * @param what may be asked for of its keepers; empty for what goes through the gateway
-   * @param behind nodes of which one serves it
-   */
+  /** See {@link NodeLinks#ask}. */
   private <R> CompletionStage<R> ask(
-      Optional<Object> what,
+      Object group,
       Function<ActorRef<R>, RelayCommand> command,
       Duration limit,
-      List<NodeId> behind) {
+      List<NodeId> members) {
     if (closed) {
       return CompletableFuture.failedFuture(new FsException(Errno.EBADF, "the client is closed"));
     }
-    return conduit.ask(what, command, limit, behind);
+    return links.ask(group, members, command, limit);
   }
 
   private List<NodeId> keepers(PartitionId partition) {
@@ -131,13 +82,13 @@ public final class OutsidePort implements ClusterPort {
   }
 
   private <T> CompletionStage<Result<T>> answered(
-      Optional<Object> what,
+      Object group,
       Function<ActorRef<Result<T>>, RelayCommand> command,
       Duration limit,
       Errno unanswered,
       String who,
-      List<NodeId> behind) {
-    CompletionStage<Result<T>> answer = ask(what, command, limit, behind);
+      List<NodeId> members) {
+    CompletionStage<Result<T>> answer = ask(group, command, limit, members);
     return answer.exceptionally(
         e ->
             e instanceof FsException f
@@ -152,7 +103,7 @@ public final class OutsidePort implements ClusterPort {
     return refusal.isPresent()
         ? refusal.get()
         : answered(
-            Optional.of(partition),
+            partition,
             r -> new RelayCommand.ToVolume(partition, command.apply(r)),
             attempt,
             Errno.EAGAIN,
@@ -169,7 +120,7 @@ public final class OutsidePort implements ClusterPort {
     return why.isPresent()
         ? ClusterPort.unreachable(Errno.EAGAIN, why.get())
         : answered(
-            Optional.of(node),
+            node,
             r -> new RelayCommand.ToMember(node, partition, command.apply(r)),
             attempt,
             Errno.EAGAIN,
@@ -184,7 +135,7 @@ public final class OutsidePort implements ClusterPort {
     return refusal.isPresent()
         ? refusal.get()
         : answered(
-            Optional.of(file.partition()),
+            file.partition(),
             r -> new RelayCommand.ToFile(file, command.apply(r)),
             timeout,
             Errno.EAGAIN,
@@ -210,12 +161,12 @@ public final class OutsidePort implements ClusterPort {
     }
     CompletionStage<Result<T>> answer =
         answered(
-            Optional.of(osd),
+            osd,
             r -> new RelayCommand.ToReplica(osd, file, command.apply(r)),
             limit,
             Errno.ETIMEDOUT,
             "OSD " + osd,
-            nodeOf(osd).stream().toList());
+            osd.isSet() ? members(osd) : List.of(osd.node()));
     return answer.thenApply(
         result -> {
           if (result instanceof Result.Ok<T>) {
@@ -225,16 +176,14 @@ public final class OutsidePort implements ClusterPort {
         });
   }
 
-  /** Of a set: who is asked next, since nobody tells a client from outside who serves. */
+  /** For a set, its presumed master. */
   @Override
   public Optional<NodeId> nodeOf(OsdId osd) {
     if (!osd.isSet()) {
       return Optional.of(osd.node());
     }
     List<NodeId> members = members(osd);
-    return members.isEmpty()
-        ? Optional.empty()
-        : Optional.of(members.get(guesses.getOrDefault(osd, 0) % members.size()));
+    return members.isEmpty() ? Optional.empty() : Optional.of(links.leaders().of(osd, members));
   }
 
   private List<NodeId> members(OsdId set) {
@@ -246,11 +195,9 @@ public final class OutsidePort implements ClusterPort {
     if (!osd.isSet()) {
       return List.of(osd.node());
     }
-    Optional<NodeId> next = nodeOf(osd);
-    return Stream.concat(
-            next.stream(), members(osd).stream().filter(m -> !next.equals(Optional.of(m))))
-        .filter(member -> !refusals.isRefusedBy(osd, member))
-        .toList();
+    List<NodeId> members = members(osd);
+    return (members.isEmpty() ? members : links.leaders().inOrder(osd, members))
+        .stream().filter(member -> !refusals.isRefusedBy(osd, member)).toList();
   }
 
   @Override
@@ -264,8 +211,9 @@ public final class OutsidePort implements ClusterPort {
 
   @Override
   public void refused(OsdId osd, NodeId by) {
-    if (osd.isSet() && nodeOf(osd).filter(by::equals).isPresent()) {
-      guesses.merge(osd, 1, (old, one) -> (old + one) & Integer.MAX_VALUE);
+    List<NodeId> members = osd.isSet() ? members(osd) : List.of();
+    if (!members.isEmpty() && links.leaders().of(osd, members).equals(by)) {
+      links.leaders().skip(osd, members, by);
     }
   }
 
@@ -273,7 +221,7 @@ public final class OutsidePort implements ClusterPort {
   public <T> CompletionStage<Result<T>> askDirectory(
       Function<ActorRef<Result<T>>, DirectoryCommand> command) {
     return answered(
-        Optional.empty(),
+        DIR,
         r -> new RelayCommand.ToDirectory(command.apply(r)),
         slowTimeout,
         Errno.EIO,
@@ -297,7 +245,7 @@ public final class OutsidePort implements ClusterPort {
     return refusal.isPresent()
         ? refusal.get()
         : answered(
-            Optional.of(file.partition()),
+            file.partition(),
             r -> new RelayCommand.Use(file, uid, rights, r),
             attempt,
             Errno.EAGAIN,
@@ -307,13 +255,9 @@ public final class OutsidePort implements ClusterPort {
 
   @Override
   public CompletionStage<DirectoryView> refresh() {
-    return conduit.prepare().thenCompose(ready -> askView());
-  }
-
-  private CompletionStage<DirectoryView> askView() {
     CompletionStage<DirectoryNews> answer =
         ask(
-            Optional.empty(),
+            DIR,
             r ->
                 new RelayCommand.ToDirectory(new DirectoryCommand.GetNews(view.get().version(), r)),
             timeout,

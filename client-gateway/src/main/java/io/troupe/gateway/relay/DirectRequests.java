@@ -11,6 +11,7 @@ import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.actors.serialization.Others;
 import io.troupe.actors.serialization.SerializationException;
 import io.troupe.sharding.Entities;
+import io.troupe.sharding.link.NodePort;
 import io.troupe.sharding.link.RequestServer;
 import io.troupe.sharding.security.Artery;
 import java.io.IOException;
@@ -44,9 +45,12 @@ public final class DirectRequests implements RequestServer.Handler {
      * @param tell sends what the guest has not asked for
      */
     Visit of(Bearer guest, Consumer<SessionNews> tell);
+
+    /** For one connection of a client whose key has no grant, or that needs no key. */
+    Visit ofTrusted(ActorRef<RelayCommand> gateway, Consumer<SessionNews> tell);
   }
 
-  /** One connection of a guest. */
+  /** One connection of a client. */
   public interface Visit extends Others {
     /** Has it carried out, or refuses it; the answer goes to the asker. */
     void take(RelayCommand command, ActorRef<Object> asker);
@@ -62,13 +66,10 @@ public final class DirectRequests implements RequestServer.Handler {
   private final Entities entities;
   private final ActorRef<RelayCommand> gateway;
   private final KryoSerializer serializer;
-  private final Optional<Guests> guests;
+  private final Guests guests;
 
   private DirectRequests(
-      ActorSystem<?> system,
-      Entities entities,
-      ActorRef<RelayCommand> gateway,
-      Optional<Guests> guests) {
+      ActorSystem<?> system, Entities entities, ActorRef<RelayCommand> gateway, Guests guests) {
     this.guests = guests;
     this.system = system;
     this.entities = entities;
@@ -76,23 +77,21 @@ public final class DirectRequests implements RequestServer.Handler {
     this.serializer = KryoSerializer.of(system);
   }
 
-  /** Takes clients, where {@link Artery#allowsLinks}; else all go by the cluster's connections. */
-  public static Optional<RequestServer> serve(
-      ActorSystem<?> system, NodeId self, Entities entities, ActorRef<RelayCommand> gateway) {
-    return serve(system, self, entities, gateway, Optional.empty());
-  }
-
-  /** The same, and guests. */
+  /**
+   * Serves clients if {@link Artery#allowsLinks}, and returns the port for those of release 0.2.
+   */
   public static Optional<RequestServer> serve(
       ActorSystem<?> system,
       NodeId self,
       Entities entities,
       ActorRef<RelayCommand> gateway,
-      Optional<Guests> guests) {
+      Guests guests) {
     Config config = system.settings().config();
     if (!Artery.allowsLinks(system)) {
       return Optional.empty();
     }
+    DirectRequests requests = new DirectRequests(system, entities, gateway, guests);
+    NodePort.of(system).ifPresent(port -> port.serve(requests));
     try {
       return Optional.of(
           RequestServer.open(
@@ -100,7 +99,7 @@ public final class DirectRequests implements RequestServer.Handler {
               Security.of(system),
               self,
               maxBytes(config),
-              new DirectRequests(system, entities, gateway, guests)));
+              requests));
     } catch (IOException e) {
       LOG.warn("event=no-direct-requests reason=\"{}\"", e.getMessage());
       return Optional.empty();
@@ -112,6 +111,7 @@ public final class DirectRequests implements RequestServer.Handler {
     return config.getBytes(ARTERY + "advanced.maximum-frame-size").intValue();
   }
 
+  /** For a trusted client of release 0.2, whose sessions are remote actors. */
   @Override
   public void handle(byte[] request, Duration limit, Consumer<byte[]> answer) {
     AtomicReference<Optional<RelayCommand>> asked = new AtomicReference<>(Optional.empty());
@@ -136,9 +136,16 @@ public final class DirectRequests implements RequestServer.Handler {
 
   @Override
   public Optional<RequestServer.Handler> ofGuest(Bearer guest, Consumer<byte[]> tell) {
-    return guests
-        .map(all -> all.of(guest, news -> tell.accept(serializer.toBinary(news))))
-        .map(visit -> (request, limit, answer) -> handle(visit, request, limit, answer));
+    return Optional.of(handler(guests.of(guest, news -> tell.accept(serializer.toBinary(news)))));
+  }
+
+  @Override
+  public RequestServer.Handler ofTrusted(Consumer<byte[]> tell) {
+    return handler(guests.ofTrusted(gateway, news -> tell.accept(serializer.toBinary(news))));
+  }
+
+  private RequestServer.Handler handler(Visit visit) {
+    return (request, limit, answer) -> handle(visit, request, limit, answer);
   }
 
   private void handle(Visit visit, byte[] request, Duration limit, Consumer<byte[]> answer) {

@@ -3,7 +3,11 @@ package io.troupe.gateway.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.troupe.actors.id.NodeId;
+import io.troupe.sharding.link.Introduction;
 import java.time.Duration;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
@@ -25,6 +29,18 @@ final class RemoteTest {
         ROUND,
         ROUND.multipliedBy(6),
         () -> failedRounds * ROUND.toNanos());
+  }
+
+  @Test
+  void explainsWhyANodeDoesNotAnswer() {
+    assertThat(whySilent(false, "2 more nodes")).contains("it waits for 2 more nodes");
+    assertThat(whySilent(false, "")).contains("still starting");
+    assertThat(whySilent(true, "")).contains("role dir");
+  }
+
+  private static String whySilent(boolean serves, String waitsFor) {
+    return Remote.whySilent(
+        new Introduction(new NodeId(new UUID(0, 1)), Optional.empty(), serves, waitsFor));
   }
 
   @Test

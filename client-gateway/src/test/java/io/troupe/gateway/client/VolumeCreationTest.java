@@ -90,7 +90,8 @@ final class VolumeCreationTest {
                 (view, id) -> {
                   ids.add(id);
                   return CompletableFuture.completedFuture(Result.failed(answers[ids.size() - 1]));
-                })
+                },
+                System::nanoTime)
             .run()
             .toCompletableFuture()
             .join();

@@ -45,6 +45,12 @@ final class MrcTest {
   /** Time passes only where somebody waits. */
   private static final class Waiting implements Timer {
     long nanos;
+    long stoppedNanos;
+
+    @Override
+    public long awakeNanos() {
+      return nanos - stoppedNanos;
+    }
 
     @Override
     public long nanos() {
@@ -119,6 +125,29 @@ final class MrcTest {
     assertThat(ids()).hasSize(3);
     assertThat(ids()).containsOnly(ids().getFirst());
     assertThat(attempts().stream().map(Attempt::again)).containsExactly(false, true, true);
+  }
+
+  @Test
+  void aStandstillOfTheClientUsesUpNeitherTheTimeoutNorTheDeadline() {
+    Instant begun = Instant.parse("2026-01-01T00:00:00Z");
+    volumes.incarnation =
+        () -> {
+          Instant now = begun.plusNanos(time.nanos);
+          return CompletableFuture.completedFuture(
+              Result.ok(new Incarnation(new Epoch(1), 7).toldAt(now)));
+        };
+    CompletableFuture<Result<Done>> first = new CompletableFuture<>();
+    volumes.answers.add(first);
+    answers(Result.ok(Done.DONE));
+    CompletableFuture<Result<Done>> unlinked = unlink();
+
+    time.stoppedNanos = Duration.ofMinutes(5).toNanos();
+    time.nanos += time.stoppedNanos;
+    first.complete(Result.failed(Errno.EAGAIN, "no answer"));
+
+    assertThat(unlinked.join()).isEqualTo(Result.ok(Done.DONE));
+    assertThat(attempts().getLast().untilMicros() - attempts().getFirst().untilMicros())
+        .isEqualTo(time.stoppedNanos / 1_000);
   }
 
   @Test

@@ -1,18 +1,21 @@
 package io.troupe.gateway.ports;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.DirectoryCommand;
 import io.troupe.actors.directory.DirectoryNews;
+import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.fs.VolumeUsage;
 import io.troupe.actors.id.NodeId;
@@ -24,246 +27,275 @@ import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.gateway.relay.DirectAnswer;
 import io.troupe.gateway.relay.RelayCommand;
-import io.troupe.sharding.link.RequestServer;
+import io.troupe.sharding.NewestView;
+import io.troupe.sharding.link.Introduction;
 import io.troupe.testkit.Eventually;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ExecutionException;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.TimeoutException;
-import java.util.concurrent.atomic.AtomicInteger;
-import org.apache.pekko.actor.Identify;
-import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
-import org.apache.pekko.actor.typed.ActorRef;
-import org.apache.pekko.actor.typed.Behavior;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
-import org.apache.pekko.serialization.SerializationExtension;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 
+/** Routing and failure handling, against nodes that answer at once or as the test says. */
+@Timeout(60)
 final class OutsidePortTest {
-  private static final Duration TIMEOUT = Duration.ofMillis(200);
+  private static final Duration LONG = Duration.ofMinutes(10);
   private static final PartitionId PARTITION = new PartitionId(new VolumeId(new UUID(0, 1)), 0);
 
-  private final ActorTestKit kit = ActorTestKit.create();
+  private final KryoSerializer serializer = KryoSerializer.withoutActorSystem();
+  private final Node a = new Node(1);
+  private final Node b = new Node(2);
+  private final Node c = new Node(3);
+  private final List<Node> nodes = List.of(a, b, c);
+  private final NewestView view = new NewestView();
+  private final Entrances entrances = new Entrances("ip1:1");
+  private final NodeLinks links =
+      new NodeLinks(
+          news -> this::dial,
+          new LinkContext.Standalone(Security.NONE, serializer, ConfigFactory.empty()),
+          view::get,
+          entrances);
+  private final OutsidePort port = new OutsidePort(links, view, Optional.empty(), LONG, LONG, LONG);
+  private volatile Node master = a;
+  private volatile Node namedAsMaster = a;
+  private volatile boolean namesResolve = true;
 
-  /** What a look-up finds now. */
-  private Optional<ActorRef<RelayCommand>> present = Optional.empty();
+  private final class Node implements NodeLink {
+    final int number;
+    final NodeId id;
+    final List<Object> requests = new CopyOnWriteArrayList<>();
+    final CompletableFuture<byte[]> late = new CompletableFuture<>();
+    volatile boolean isDead;
+    volatile boolean hangs;
 
-  private final AtomicInteger lookUps = new AtomicInteger();
-  private final OutsidePort port =
-      new OutsidePort(
-          kit.system(), new GatewayLink("somewhere:1", this::lookUp), TIMEOUT, TIMEOUT, TIMEOUT);
+    Node(int number) {
+      this.number = number;
+      this.id = new NodeId(new UUID(0, number));
+    }
 
-  @AfterEach
-  void stop() {
-    port.close();
-    kit.shutdownTestKit();
+    @Override
+    public Introduction peer() {
+      return new Introduction(id, Optional.empty(), true, "");
+    }
+
+    @Override
+    public CompletableFuture<byte[]> ask(byte[] request, Duration limit) {
+      Object command = serializer.fromBinary(request, new ReplyPlaceholder<>());
+      requests.add(command);
+      if (hangs || isDead) {
+        return hangs ? late : CompletableFuture.failedFuture(new IOException("reset"));
+      }
+      return CompletableFuture.completedFuture(
+          encode(
+              command instanceof RelayCommand.ToDirectory(DirectoryCommand.GetNews g)
+                  ? DirectoryNews.none(g.known())
+                  : master == this
+                      ? usageOf(this)
+                      : Result.failed(Errno.EAGAIN, "not the master")));
+    }
+
+    @Override
+    public boolean isOver() {
+      return isDead;
+    }
+
+    @Override
+    public boolean isOverdue(long nowNanos) {
+      return hangs && !requests.isEmpty();
+    }
+
+    @Override
+    public boolean ping() {
+      return !hangs;
+    }
+
+    @Override
+    public void close() {
+      late.completeExceptionally(new IOException("closed"));
+    }
   }
 
-  private CompletionStage<ActorRef<RelayCommand>> lookUp() {
-    lookUps.incrementAndGet();
-    return present
-        .map(CompletableFuture::completedFuture)
-        .orElseGet(() -> CompletableFuture.failedFuture(new TimeoutException("nobody")));
+  private byte[] encode(Object answer) {
+    return serializer.toBinary(new DirectAnswer(answer, Optional.of(namedAsMaster.id)));
   }
 
-  private static Behavior<RelayCommand> answering() {
-    return Behaviors.receiveMessage(
-        command -> {
-          switch (command) {
-            case RelayCommand.ToDirectory(DirectoryCommand.GetNews g) ->
-                g.replyTo().tell(DirectoryNews.none(g.known()));
-            case RelayCommand.ToVolume(var p, VolumeCommand.GetUsage g) ->
-                g.replyTo().tell(Result.ok(new VolumeUsage(7, 0)));
-            default -> throw new AssertionError(command);
-          }
-          return Behaviors.same();
-        });
+  private CompletableFuture<NodeLink> dial(String address) {
+    return nodes.stream()
+        .filter(
+            n ->
+                address.endsWith(n.number + ":1")
+                    && !n.isDead
+                    && (namesResolve || address.startsWith("ip")))
+        .findAny()
+        .map(CompletableFuture::<NodeLink>completedFuture)
+        .orElseGet(() -> CompletableFuture.failedFuture(new IOException("refused")));
   }
 
-  private CompletableFuture<Result<VolumeUsage>> usage() {
-    CompletionStage<Result<VolumeUsage>> s = port.askVolume(PARTITION, VolumeCommand.GetUsage::new);
-    return s.toCompletableFuture();
-  }
-
-  private static <T> T of(CompletionStage<T> stage) throws Exception {
-    return stage.toCompletableFuture().get(5, TimeUnit.SECONDS);
-  }
-
-  private void assertFails(Result<VolumeUsage> r, String why) {
-    assertThat(r)
-        .isInstanceOfSatisfying(
-            Result.Failed.class,
-            f -> {
-              assertThat(f.errno()).isEqualTo(Errno.EAGAIN);
-              assertThat(f.detail()).contains(why);
-            });
-  }
-
-  @Test
-  void asksThroughTheGateway() throws Exception {
-    present = Optional.of(kit.spawn(answering()));
-
-    of(port.refresh());
-
-    assertThat(of(usage())).isEqualTo(Result.ok(new VolumeUsage(7, 0)));
-  }
-
-  @Test
-  void failsAtOnceWhileTheGatewayIsAwayAndWorksWhenItIsBack() throws Exception {
-    ActorRef<RelayCommand> first = kit.spawn(answering());
-    present = Optional.of(first);
-    of(port.refresh());
-    kit.stop(first);
-    present = Optional.empty();
-
-    assertFails(of(usage()), "did not answer");
-    CompletableFuture<Result<VolumeUsage>> next = usage();
-    assertThat(next).isDone();
-    assertFails(next.join(), "somewhere:1");
-    assertThatThrownBy(() -> of(port.refresh())).isInstanceOf(ExecutionException.class);
-
-    present = Optional.of(kit.spawn(answering()));
-    of(port.refresh());
-
-    assertThat(of(usage())).isEqualTo(Result.ok(new VolumeUsage(7, 0)));
-  }
-
-  /** A volume whose partition that node keeps, which takes connections of clients. */
-  private static DirectoryNews news(NodeId node, int port) {
-    ServiceRecord service =
-        new ServiceRecord(
-            node,
-            List.of(Role.MRC),
-            "127.0.0.1:1",
-            Optional.empty(),
-            1,
-            1,
-            Optional.empty(),
-            "",
-            Optional.empty(),
-            Optional.empty(),
-            0,
-            port);
+  @BeforeEach
+  void register() {
     VolumeRecord volume =
         new VolumeRecord(
             PARTITION.volume(),
             "home",
             new VolumePolicy(new StripingPolicy(1 << 20, 1), 0755, 0, 0),
-            List.of(PartitionRecord.first(List.of(node))),
+            List.of(PartitionRecord.first(List.of(a.id, b.id, c.id))),
             VolumeRecord.State.ACTIVE);
-    return new DirectoryNews(
-        ViewVersion.NONE,
-        new ViewVersion(1, 1),
-        List.of(new ServiceStatus(service, true, 0)),
-        List.of(),
-        List.of(volume),
-        List.of(),
-        Optional.empty());
+    List<ServiceStatus> services =
+        nodes.stream()
+            .map(
+                n ->
+                    new ServiceRecord(
+                        n.id, List.of(Role.MRC), "name" + n.number + ":1", Optional.empty(), 1, 1))
+            .map(record -> new ServiceStatus(record, true, 0))
+            .toList();
+    view.heard(new DirectoryView(new ViewVersion(1, 1), services, List.of(volume)));
+  }
+
+  @AfterEach
+  void stop() {
+    port.close();
+  }
+
+  private static Result<VolumeUsage> usageOf(Node node) {
+    return Result.ok(new VolumeUsage(node.number, 0));
+  }
+
+  private static <T> T get(CompletionStage<T> stage) {
+    return stage.toCompletableFuture().orTimeout(50, TimeUnit.SECONDS).join();
+  }
+
+  private Result<VolumeUsage> usage() {
+    return get(port.<VolumeUsage>askVolume(PARTITION, VolumeCommand.GetUsage::new));
+  }
+
+  private static void assertFails(Result<?> result, Errno errno, String why) {
+    assertThat(result)
+        .isInstanceOfSatisfying(
+            Result.Failed.class,
+            f -> {
+              assertThat(f.errno()).isEqualTo(errno);
+              assertThat(f.detail()).contains(why);
+            });
   }
 
   @Test
-  void nobodyIsWaitedForWhoKeptARemovedVolume() throws Exception {
-    DirectoryNews news =
-        new DirectoryNews(
-            ViewVersion.NONE,
-            new ViewVersion(1, 1),
-            List.of(),
-            List.of(),
-            List.of(),
-            List.of(),
-            Optional.empty());
-    present =
-        Optional.of(
-            kit.spawn(
-                Behaviors.receiveMessage(
-                    command -> {
-                      if (command instanceof RelayCommand.ToDirectory(DirectoryCommand.GetNews g)) {
-                        g.replyTo().tell(news);
-                      }
-                      return Behaviors.same();
-                    })));
-    of(port.refresh());
+  void followsAHintAtOnceAndThenAsksOnlyTheMaster() {
+    master = c;
+    namedAsMaster = c;
 
-    CompletableFuture<Result<VolumeUsage>> asked = usage();
-
-    assertThat(asked).isCompletedWithValue(Result.failed(Errno.ESTALE, "the volume was removed"));
-  }
-
-  /** One that the others do not reach any more takes itself for the master for a while. */
-  @Test
-  void aNodeThatCannotServeIsNotAskedAgainAndAgain() throws Exception {
-    NodeId node = new NodeId(new UUID(0, 1));
-    KryoSerializer serializer = KryoSerializer.of(kit.system());
-    AtomicInteger refused = new AtomicInteger();
-    try (RequestServer cutOff =
-        RequestServer.open(
-            "127.0.0.1",
-            Security.NONE,
-            node,
-            1 << 20,
-            (request, limit, answer) -> {
-              refused.incrementAndGet();
-              answer.accept(
-                  serializer.toBinary(
-                      new DirectAnswer(
-                          Result.failed(Errno.EAGAIN, "no majority"), Optional.of(node))));
-            })) {
-      DirectoryNews news = news(node, cutOff.port());
-      present =
-          Optional.of(
-              kit.spawn(
-                  Behaviors.receiveMessage(
-                      command -> {
-                        switch (command) {
-                          case RelayCommand.ToDirectory(DirectoryCommand.GetNews g) ->
-                              g.replyTo().tell(news);
-                          case RelayCommand.ToVolume(var p, VolumeCommand.GetUsage g) ->
-                              g.replyTo().tell(Result.ok(new VolumeUsage(7, 0)));
-                          default -> throw new AssertionError(command);
-                        }
-                        return Behaviors.same();
-                      })));
-      of(port.refresh());
-      Eventually.holds(
-          "it is asked",
-          Duration.ofSeconds(20),
-          () -> of(usage()) instanceof Result.Failed<VolumeUsage>);
-
-      for (int i = 0; i < 10; i++) {
-        assertThat(of(usage())).isEqualTo(Result.ok(new VolumeUsage(7, 0)));
-      }
-      assertThat(refused.get()).isEqualTo(1);
-    }
+    assertThat(List.of(usage(), usage(), usage())).containsOnly(usageOf(c));
+    assertThat(a.requests).hasSize(1);
+    assertThat(b.requests).isEmpty();
   }
 
   @Test
-  void aSlowVolumeDoesNotMakeTheGatewayCountAsAway() throws Exception {
-    present = Optional.of(kit.spawn(Behaviors.<RelayCommand>ignore()));
-    GatewayLink link = new GatewayLink("somewhere:1", this::lookUp);
-    of(link.suspect());
-    OutsidePort slow = new OutsidePort(kit.system(), link, TIMEOUT, TIMEOUT, TIMEOUT);
-    CompletionStage<Result<VolumeUsage>> s = slow.askVolume(PARTITION, VolumeCommand.GetUsage::new);
+  void findsTheNewMasterWhileMembersStillNameTheDeadOne() {
+    assertThat(usage()).isEqualTo(usageOf(a));
 
-    assertFails(of(s), "did not answer");
+    a.isDead = true;
+    master = c;
 
-    assertThat(link.now()).isEqualTo(present);
-    assertThat(lookUps.get()).isEqualTo(2);
+    assertThat(usage()).isEqualTo(usageOf(c));
   }
 
   @Test
-  void whatNodesBehindTheGatewayAreGreetedWithCanBeSent() {
-    Identify greeting = GatewayConduit.greeting(new NodeId(new UUID(0, 1)));
+  void leavesACutOffMasterThatStillNamesItself() {
+    master = b;
 
-    assertThat(
-            SerializationExtension.get(kit.system().classicSystem())
-                .serialize(greeting)
-                .isSuccess())
-        .isTrue();
+    assertThat(List.of(usage(), usage())).containsOnly(usageOf(b));
+    assertThat(a.requests).hasSize(1);
+  }
+
+  @Test
+  void aLongRequestDoesNotWaitForAHungNode() {
+    a.hangs = true;
+    master = b;
+
+    assertThat(usage()).isEqualTo(usageOf(b));
+  }
+
+  @Test
+  void neverRepeatsAChange() {
+    master = b;
+    namedAsMaster = b;
+
+    Result<Done> result =
+        get(port.<Done>askVolume(PARTITION, r -> new VolumeCommand.Unlink(1, Name.of("a"), r)));
+
+    assertFails(result, Errno.EAGAIN, "not the master");
+    assertThat(b.requests).isEmpty();
+  }
+
+  @Test
+  void aSlowGatewayIsReplacedButMayStillAnswer() {
+    a.hangs = true;
+    CompletionStage<Result<Done>> removed =
+        port.askDirectory(r -> new DirectoryCommand.RemoveVolume("home", r));
+
+    Eventually.holds(
+        "another gateway is used",
+        Duration.ofSeconds(50),
+        () -> {
+          port.refresh();
+          return !entrances.last().endsWith("1:1");
+        });
+    a.late.complete(encode(Result.ok(Done.DONE)));
+
+    assertThat(get(removed)).isEqualTo(Result.ok(Done.DONE));
+  }
+
+  @Test
+  void reachesANodeWhoseNameDoesNotResolveAtTheGivenAddress() {
+    namesResolve = false;
+    get(port.refresh());
+
+    assertThat(usage()).isEqualTo(usageOf(a));
+  }
+
+  @Test
+  void failsWithoutWaitingWhileAllNodesAreDownAndRecovers() {
+    nodes.forEach(node -> node.isDead = true);
+    assertFails(usage(), Errno.EAGAIN, "cannot connect");
+
+    a.isDead = false;
+    Eventually.holds("it reconnects", Duration.ofSeconds(50), () -> usage().equals(usageOf(a)));
+  }
+
+  @Test
+  void anUnansweredRequestTimesOut() {
+    a.hangs = true;
+    OutsidePort hasty =
+        new OutsidePort(links, view, Optional.empty(), LONG, LONG, Duration.ofMillis(10));
+
+    assertFails(
+        get(hasty.<Done>askDirectory(r -> new DirectoryCommand.RemoveVolume("home", r))),
+        Errno.EIO,
+        "did not answer in time");
+  }
+
+  @Test
+  void aRequestThatCannotBeSerializedFailsWithAValue() {
+    Result<VolumeUsage> result =
+        get(
+            port.<VolumeUsage>askVolume(
+                PARTITION, r -> new VolumeCommand.GetUsage(new ReplyPlaceholder<>())));
+
+    assertFails(result, Errno.EAGAIN, "failed in the client");
+    assertThat(usage()).isEqualTo(usageOf(a));
+  }
+
+  @Test
+  void doesNotWaitForARemovedVolume() {
+    view.heard(new DirectoryView(new ViewVersion(1, 2), List.of(), List.of()));
+
+    assertFails(usage(), Errno.ESTALE, "the volume was removed");
   }
 }

@@ -2,6 +2,7 @@ package io.troupe.node.cli;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
+import io.troupe.gateway.io.AwakeClock;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
@@ -26,12 +27,18 @@ final class Following {
   }
 
   static void untilDone(Look look) throws InterruptedException {
+    try (AwakeClock clock = AwakeClock.start()) {
+      untilDone(look, clock);
+    }
+  }
+
+  private static void untilDone(Look look, AwakeClock clock) throws InterruptedException {
     String before = "";
-    long heard = System.nanoTime();
+    long heard = clock.nanos();
     while (true) {
       try {
         Progress now = look.look();
-        heard = System.nanoTime();
+        heard = clock.nanos();
         if (!now.text().equals(before)) {
           before = now.text();
           System.out.println(before);
@@ -41,7 +48,7 @@ final class Following {
         }
       } catch (FsException e) {
         boolean passes = e.errno() == Errno.EAGAIN || e.errno() == Errno.EIO;
-        if (!passes || System.nanoTime() - heard > SILENCE.toNanos()) {
+        if (!passes || clock.nanos() - heard > SILENCE.toNanos()) {
           throw e;
         }
       }

@@ -3,11 +3,11 @@ package io.troupe.node.cli;
 import com.typesafe.config.Config;
 import io.troupe.gateway.client.TroupeAdmin;
 import io.troupe.gateway.client.TroupeClient;
+import io.troupe.gateway.io.AwakeClock;
 import io.troupe.node.config.Part;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
@@ -77,7 +77,7 @@ final class Outside implements AutoCloseable {
   private static <T> T await(CompletionStage<T> stage, long seconds)
       throws InterruptedException, TimeoutException {
     try {
-      return stage.toCompletableFuture().get(seconds, TimeUnit.SECONDS);
+      return AwakeClock.await(stage.toCompletableFuture(), seconds);
     } catch (ExecutionException e) {
       throw e.getCause() instanceof RuntimeException r ? r : new IllegalStateException(e);
     }

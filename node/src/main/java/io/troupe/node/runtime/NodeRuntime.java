@@ -46,6 +46,7 @@ import io.troupe.sharding.Hosting;
 import io.troupe.sharding.Registry;
 import io.troupe.sharding.directory.DirectoryStore;
 import io.troupe.sharding.group.Groups;
+import io.troupe.sharding.link.NodePort;
 import io.troupe.sharding.link.RequestServer;
 import io.troupe.sharding.security.Signer;
 import io.troupe.sharding.security.Signpost;
@@ -305,12 +306,7 @@ public final class NodeRuntime implements AutoCloseable {
             DispatcherSelector.fromConfig("troupe.dispatchers.metadata"));
     Security security = keys.security();
     Optional<RequestServer> requests =
-        DirectRequests.serve(
-            system,
-            data.node(),
-            all,
-            gateway,
-            security.key().map(key -> Gate.start(system, all, signer)));
+        DirectRequests.serve(system, data.node(), all, gateway, Gate.start(system, all, signer));
     requests.ifPresent(
         r -> {
           requestPort.set(r.port());
@@ -600,6 +596,7 @@ public final class NodeRuntime implements AutoCloseable {
     copier.close();
     keys.close();
     osd.ifPresent(OsdRole::stopServing);
+    NodePort.of(system).ifPresent(NodePort::stopServing);
     requests.ifPresent(RequestServer::close); // clients ask the others from now on
     try {
       if (!ClusterNode.stop(system, STOP_LIMIT)) {

@@ -118,7 +118,7 @@ final class FirewalledMountTest {
   @TempDir Path dir;
 
   @ParameterizedTest(name = "client create {0}")
-  @ValueSource(strings = {"--volume work"})
+  @ValueSource(strings = {"--volume work", "--trusted"})
   void writesAndReadsWithOutgoingFlowsOnly(String keyOptions) throws IOException {
     assumeTrue(!TroupeProcess.JAR.isEmpty(), "needs the packaged jar");
     install();

@@ -16,8 +16,9 @@ import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.StreamSettings;
 import io.troupe.actors.stream.Transfer;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.gateway.ports.GuestLinks;
+import io.troupe.gateway.ports.Entrances;
 import io.troupe.gateway.ports.LinkContext;
+import io.troupe.gateway.ports.NodeLinks;
 import io.troupe.gateway.ports.OutsidePort;
 import io.troupe.node.config.Configuration;
 import io.troupe.sharding.ClusterNode;
@@ -63,8 +64,7 @@ final class RawGuest implements AutoCloseable {
     NewestView view = new NewestView();
     port =
         new OutsidePort(
-            new GuestLinks(
-                new LinkContext.OfSystem(system), view::get, () -> List.of(node), news -> {}),
+            new NodeLinks(new LinkContext.OfSystem(system), view::get, new Entrances(node)),
             view,
             security.grant(),
             LIMIT,

@@ -60,10 +60,11 @@ final class AdminConnectionTest {
   }
 
   @Test
-  void aClientWithoutAKeyFallsBackToTheClusterProtocol() throws Exception {
+  void aClientWithoutAKeyNeedsNoActorSystemEither() throws Exception {
     Config config = config("none");
     try (NodeRuntime node = node(config);
-        TroupeAdmin admin = TroupeAdmin.connect(node.address(), config)) {
+        TroupeAdmin admin =
+            TroupeAdmin.connect(node.address(), NO_ACTOR_SYSTEM.withFallback(config))) {
       assertThat(admin.status().toCompletableFuture().get().isOnline(node.node())).isTrue();
     }
   }

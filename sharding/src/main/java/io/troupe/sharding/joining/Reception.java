@@ -7,6 +7,7 @@ import io.troupe.sharding.ClusterNode;
 import io.troupe.sharding.Members;
 import io.troupe.sharding.Registry;
 import io.troupe.sharding.downing.Visitor;
+import io.troupe.sharding.link.NodePort;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -64,7 +65,7 @@ final class Reception {
   private final Greeter greeter;
   private final Supplier<Stage> stage;
   private final ClusterMemory memory;
-  private Optional<UUID> id;
+  private volatile Optional<UUID> id;
 
   private Reception(
       ActorContext<Command> context, NodeId self, Supplier<Stage> stage, ClusterMemory memory) {
@@ -75,6 +76,8 @@ final class Reception {
     this.stage = stage;
     this.memory = memory;
     this.id = memory.cluster();
+    Waiting waiting = Waiting.get(context.getSystem());
+    NodePort.of(context.getSystem()).ifPresent(port -> port.introduceWith(() -> id, waiting::what));
   }
 
   /** To run on threads that may block. */

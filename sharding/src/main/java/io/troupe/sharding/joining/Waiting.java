@@ -1,7 +1,5 @@
 package io.troupe.sharding.joining;
 
-import java.util.Optional;
-import java.util.concurrent.CompletionStage;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Extension;
 import org.apache.pekko.actor.typed.ExtensionId;
@@ -28,16 +26,6 @@ public final class Waiting implements Extension {
 
   String what() {
     return what;
-  }
-
-  /**
-   * Asks the node at {@code host:port}: an empty text where it waits for nothing, none where it
-   * does not answer.
-   */
-  public static CompletionStage<Optional<String>> ask(ActorSystem<?> system, String hostPort) {
-    return Reception.visit(system, hostPort)
-        .thenApply(found -> Optional.of(found.waitsFor()))
-        .exceptionally(failure -> Optional.empty());
   }
 
   private static final class Id extends ExtensionId<Waiting> {

@@ -6,9 +6,7 @@ import java.net.StandardSocketOptions;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
-import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ConcurrentHashMap;
+import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -50,14 +48,11 @@ final class Listener implements AutoCloseable {
   private static final long PAUSE_AFTER_FAILURE = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final ServerSocketChannel server;
-  private final int mostAtOnce;
-  private final Taker taker;
-  private final Set<Taken> links = ConcurrentHashMap.newKeySet();
+  private final Connections links;
 
   private Listener(ServerSocketChannel server, int mostAtOnce, Taker taker) {
     this.server = server;
-    this.mostAtOnce = mostAtOnce;
-    this.taker = taker;
+    this.links = new Connections(mostAtOnce, Duration.ofSeconds(GREETING_SECONDS), taker);
   }
 
   static Listener open(String host, int mostAtOnce, Taker taker) throws IOException {
@@ -85,14 +80,14 @@ final class Listener implements AutoCloseable {
 
   /** Whether it takes one more. */
   boolean hasRoom() {
-    return links.size() < mostAtOnce;
+    return links.hasRoom();
   }
 
   private void run() {
     boolean told = false;
     while (server.isOpen()) {
       try {
-        take(server.accept());
+        links.take(server.accept());
         told = false;
       } catch (ClosedChannelException e) {
         return;
@@ -102,42 +97,6 @@ final class Listener implements AutoCloseable {
           told = true;
         }
         LockSupport.parkNanos(PAUSE_AFTER_FAILURE);
-      }
-    }
-  }
-
-  private void take(SocketChannel channel) throws IOException {
-    if (!hasRoom()) {
-      channel.close();
-      return;
-    }
-    Taken link = end(channel);
-    links.add(link);
-    boolean started = false;
-    try {
-      link.start();
-      CompletableFuture.delayedExecutor(GREETING_SECONDS, TimeUnit.SECONDS)
-          .execute(link::closeUnlessGreeted);
-      started = server.isOpen();
-    } finally {
-      if (!started) {
-        links.remove(link);
-        link.close();
-      }
-    }
-  }
-
-  /** Where none can be made, for want of file descriptors, the channel does not keep one either. */
-  private Taken end(SocketChannel channel) throws IOException {
-    boolean made = false;
-    try {
-      keepAlive(channel);
-      Taken link = taker.take(channel, links::remove);
-      made = true;
-      return link;
-    } finally {
-      if (!made) {
-        channel.close();
       }
     }
   }
@@ -153,6 +112,6 @@ final class Listener implements AutoCloseable {
   @Override
   public void close() {
     CloseHelper.quietClose(server);
-    links.forEach(Taken::close);
+    links.close();
   }
 }

@@ -9,6 +9,7 @@ import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Map;
+import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -18,8 +19,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import org.agrona.CloseHelper;
 
-/** A client's connection to a {@link RequestServer}. Thread-safe. */
+/** A client's connection to a {@link NodePort} or a {@link RequestServer}. Thread-safe. */
 public final class RequestLink implements AutoCloseable {
   /** The number of what only asks whether the node is there; requests have others. */
   static final long PING = 0;
@@ -28,6 +30,10 @@ public final class RequestLink implements AutoCloseable {
   static final long UNASKED = -1;
 
   private static final int CONNECT_MILLIS = 2_000;
+  private static final int PREAMBLE_MILLIS = 5_000;
+
+  /** Generous, because TLS between two cold JVMs on a busy machine takes many seconds. */
+  static final Duration HANDSHAKE_LIMIT = Duration.ofSeconds(20);
 
   /** How long a node may leave pings without an answer. */
   private static final long SILENCE = TimeUnit.SECONDS.toNanos(3);
@@ -35,14 +41,11 @@ public final class RequestLink implements AutoCloseable {
   private static final long OVERDUE = TimeUnit.SECONDS.toNanos(1);
 
   private final Exchange exchange;
-  private final byte[] greeting;
-  private final CompletableFuture<Boolean> greeted = new CompletableFuture<>();
+  private final CompletableFuture<byte[]> greeted = new CompletableFuture<>();
   private final AtomicLong numbers = new AtomicLong();
   private final Map<Long, CompletableFuture<byte[]>> unanswered = new ConcurrentHashMap<>();
   private volatile Consumer<byte[]> unasked = news -> {};
   private volatile boolean over;
-  private volatile long heardAt = System.nanoTime();
-  private volatile long askedAt = heardAt;
 
   // Under the lock of this.
   private int pings;
@@ -52,9 +55,9 @@ public final class RequestLink implements AutoCloseable {
   private OptionalLong owesSince = OptionalLong.empty();
 
   private RequestLink(
-      SocketChannel channel, Security security, NodeId node, int maxMessageBytes, Executor blocking)
+      SocketChannel channel, Security security, int maxMessageBytes, Executor blocking)
       throws IOException {
-    this.greeting = RequestServer.greeting(node);
+    Listener.keepAlive(channel);
     this.exchange =
         new Exchange(
             channel,
@@ -66,35 +69,71 @@ public final class RequestLink implements AutoCloseable {
             blocking);
   }
 
+  /** A new link, and the node at its other end. */
+  public record Opened(RequestLink link, Introduction peer) {}
+
   /**
-   * Connects, and waits until the node has answered.
+   * Connects to a {@link NodePort}, and waits until the node has introduced itself.
    *
    * @param blocking for what may wait for the socket
-   * @throws IOException also where somebody else listens there
+   * @return empty if the process there takes no links on that port, as in release 0.2
+   */
+  public static Optional<Opened> open(
+      InetSocketAddress to, Security security, int maxMessageBytes, Executor blocking)
+      throws IOException {
+    SocketChannel channel = SocketChannel.open();
+    AutoCloseable owner = channel;
+    try {
+      channel.socket().connect(to, CONNECT_MILLIS);
+      channel.socket().setSoTimeout(PREAMBLE_MILLIS);
+      if (!SharedPort.requestLink(channel.socket())) {
+        channel.close();
+        return Optional.empty();
+      }
+      RequestLink link = new RequestLink(channel, security, maxMessageBytes, blocking);
+      owner = link;
+      return Optional.of(
+          new Opened(link, Introduction.decode(link.greet(new byte[0], HANDSHAKE_LIMIT))));
+    } catch (IOException | RuntimeException e) {
+      CloseHelper.quietClose(owner);
+      throw e;
+    }
+  }
+
+  /**
+   * Connects to a {@link RequestServer}, and waits until the node has answered.
+   *
+   * @param blocking for what may wait for the socket
+   * @throws IOException also if another process listens there
    */
   public static RequestLink connect(
       InetSocketAddress to, Security security, NodeId node, int maxMessageBytes, Executor blocking)
       throws IOException {
     SocketChannel channel = SocketChannel.open();
-    RequestLink link;
+    AutoCloseable owner = channel;
     try {
       channel.socket().connect(to, CONNECT_MILLIS);
-      Listener.keepAlive(channel);
-      link = new RequestLink(channel, security, node, maxMessageBytes, blocking);
+      RequestLink link = new RequestLink(channel, security, maxMessageBytes, blocking);
+      owner = link;
+      byte[] greeting = RequestServer.greeting(node);
+      if (!Arrays.equals(link.greet(greeting, Duration.ofMillis(CONNECT_MILLIS)), greeting)) {
+        throw new IOException("node " + node + " does not answer at " + to);
+      }
+      return link;
     } catch (IOException | RuntimeException e) {
-      channel.close();
+      CloseHelper.quietClose(owner);
       throw e;
     }
-    link.exchange.start();
-    link.exchange.send(Frames.of(link.greeting));
+  }
+
+  private byte[] greet(byte[] greeting, Duration limit) throws IOException {
+    exchange.start();
+    exchange.send(Frames.of(greeting));
     try {
-      link.greeted.get(CONNECT_MILLIS, TimeUnit.MILLISECONDS);
-      return link;
+      return greeted.get(limit.toMillis(), TimeUnit.MILLISECONDS);
     } catch (ExecutionException | TimeoutException e) {
-      link.close();
-      throw new IOException("node " + node + " does not answer at " + to, e);
+      throw new IOException("it does not answer, or refuses this client's key", e);
     } catch (InterruptedException e) {
-      link.close();
       Thread.currentThread().interrupt();
       throw new IOException("interrupted", e);
     }
@@ -103,20 +142,13 @@ public final class RequestLink implements AutoCloseable {
   private void received(byte[] message) {
     heard();
     if (!greeted.isDone()) {
-      if (Arrays.equals(message, greeting)) {
-        greeted.complete(true);
-      } else {
-        close(); // somebody else listens there
-      }
+      greeted.complete(message);
       return;
     }
     long number = ByteBuffer.wrap(message).getLong();
     if (number == UNASKED) {
       unasked.accept(Arrays.copyOfRange(message, Long.BYTES, message.length));
       return;
-    }
-    if (number != PING) {
-      heardAt = System.nanoTime();
     }
     CompletableFuture<byte[]> asked = unanswered.remove(number);
     if (asked != null) {
@@ -138,8 +170,7 @@ public final class RequestLink implements AutoCloseable {
    *     who does not want to wait any more completes it
    */
   public CompletableFuture<byte[]> ask(byte[] request, Duration limit) {
-    askedAt = System.nanoTime();
-    asked(askedAt);
+    asked(System.nanoTime());
     long number = numbers.incrementAndGet();
     CompletableFuture<byte[]> answer = new CompletableFuture<>();
     unanswered.put(number, answer);
@@ -195,16 +226,6 @@ public final class RequestLink implements AutoCloseable {
     if (asked != null) {
       asked.completeExceptionally(new IOException("the connection is over"));
     }
-  }
-
-  /** When the node has last answered a request, by {@link System#nanoTime}. */
-  public long heardAt() {
-    return heardAt;
-  }
-
-  /** When it was last used; at first when it was made. */
-  public long askedAt() {
-    return askedAt;
   }
 
   public boolean isOver() {

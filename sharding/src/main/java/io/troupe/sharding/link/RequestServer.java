@@ -5,7 +5,6 @@ import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Security;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.nio.channels.SocketChannel;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Optional;
@@ -14,9 +13,8 @@ import java.util.concurrent.Executors;
 import java.util.function.Consumer;
 
 /**
- * Takes connections of clients and answers their requests, in whichever order that comes. What goes
- * through the cluster's connections wakes a dozen threads on its way; here one at each end is
- * woken. Thread-safe.
+ * The separate request port that clients of release 0.2 use. Newer clients connect to the {@link
+ * NodePort}. Thread-safe.
  */
 public final class RequestServer implements AutoCloseable {
   /** Each has a thread. Others go by the cluster's connections; guests wait. */
@@ -40,6 +38,11 @@ public final class RequestServer implements AutoCloseable {
     default Optional<Handler> ofGuest(Bearer guest, Consumer<byte[]> tell) {
       return Optional.empty();
     }
+
+    /** The handler for a trusted client's connection to the {@link NodePort}. */
+    default Handler ofTrusted(Consumer<byte[]> tell) {
+      return this;
+    }
   }
 
   private final Listener listener;
@@ -62,13 +65,18 @@ public final class RequestServer implements AutoCloseable {
       String host, Security security, NodeId self, int maxMessageBytes, Handler handler)
       throws IOException {
     ExecutorService blocking = Executors.newVirtualThreadPerTaskExecutor();
+    ServedLink.Admission admission =
+        (greeting, guest, tell) ->
+            Optional.of(handler)
+                .filter(all -> Arrays.equals(greeting, greeting(self)))
+                .flatMap(all -> guest.isEmpty() ? Optional.of(all) : all.ofGuest(guest.get(), tell))
+                .map(found -> new ServedLink.Admitted(greeting, found));
     return new RequestServer(
         Listener.open(
             host,
             MAX_CLIENTS,
             (channel, ended) ->
-                new Client(
-                    channel, security, greeting(self), maxMessageBytes, handler, ended, blocking)),
+                new ServedLink(channel, security, maxMessageBytes, admission, ended, blocking)),
         blocking);
   }
 
@@ -88,84 +96,5 @@ public final class RequestServer implements AutoCloseable {
   public void close() {
     listener.close();
     blocking.shutdown();
-  }
-
-  /** One of them. */
-  private static final class Client implements Listener.Taken {
-    private final Exchange exchange;
-    private final byte[] greeting;
-    private volatile Handler handler;
-    private volatile boolean greeted;
-
-    Client(
-        SocketChannel channel,
-        Security security,
-        byte[] greeting,
-        int maxMessageBytes,
-        Handler handler,
-        Consumer<Listener.Taken> ended,
-        ExecutorService blocking)
-        throws IOException {
-      this.greeting = greeting;
-      this.handler = handler;
-      this.exchange =
-          new Exchange(
-              channel,
-              security::acceptingGuests,
-              maxMessageBytes,
-              "requests",
-              this::received,
-              () -> ended.accept(this),
-              blocking);
-    }
-
-    @Override
-    public void start() {
-      exchange.start();
-    }
-
-    private void received(byte[] message) {
-      if (greeted) {
-        ByteBuffer request = ByteBuffer.wrap(message);
-        long number = request.getLong();
-        Duration limit = Duration.ofMillis(request.getInt());
-        if (number == RequestLink.PING) {
-          exchange.send(Frames.of(number, new byte[0]));
-          return;
-        }
-        handler.handle(
-            Arrays.copyOfRange(message, request.position(), message.length),
-            limit,
-            answer -> exchange.send(Frames.of(number, answer)));
-      } else if (Arrays.equals(message, greeting) && findHandler()) {
-        greeted = true;
-        exchange.send(Frames.of(greeting));
-      } else {
-        exchange.close();
-      }
-    }
-
-    private boolean findHandler() {
-      Optional<Bearer> guest = exchange.guest();
-      Optional<Handler> found =
-          guest.isEmpty()
-              ? Optional.of(handler)
-              : handler.ofGuest(
-                  guest.get(), news -> exchange.send(Frames.of(RequestLink.UNASKED, news)));
-      found.ifPresent(h -> handler = h);
-      return found.isPresent();
-    }
-
-    @Override
-    public void closeUnlessGreeted() {
-      if (!greeted) {
-        close();
-      }
-    }
-
-    @Override
-    public void close() {
-      exchange.close();
-    }
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Connections of the nodes' own, for what has to be answered before a change can be acknowledged.
- * Start with {@link io.troupe.sharding.link.Links}.
+ * TCP connections beside Artery. Start with {@link io.troupe.sharding.link.Links} for those between
+ * nodes, and with {@link io.troupe.sharding.link.NodePort} for those of clients.
  */
 @NullMarked
 package io.troupe.sharding.link;

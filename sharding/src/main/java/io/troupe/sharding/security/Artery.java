@@ -41,8 +41,12 @@ public final class Artery implements SSLEngineProvider {
    * encrypted these by settings of Pekko alone.
    */
   public static boolean allowsLinks(ActorSystem<?> system) {
-    return Security.of(system).mode() != Mode.NONE
-        || system.settings().config().getString(TRANSPORT).equals("tcp");
+    return allowsLinks(system.settings().config(), Security.of(system));
+  }
+
+  /** As {@link #allowsLinks(ActorSystem)}, before there is a system. */
+  public static boolean allowsLinks(Config config, Security security) {
+    return security.mode() != Mode.NONE || config.getString(TRANSPORT).equals("tcp");
   }
 
   @Override

@@ -10,8 +10,8 @@ import java.util.UUID;
 import javax.net.ssl.SSLParameters;
 
 /**
- * A node's answer at its cluster port to a client that connects by request links only: the node's
- * id and its request port. Guests always get it, trusted clients when they ask for it.
+ * How a guest finds the request port if it or the node runs release 0.2: the node sends its id and
+ * that port at its cluster port. Trusted clients get it when they ask for it.
  *
  * <pre>
  *   0 node uuid | 16 port i32

@@ -1,4 +1,4 @@
-package io.troupe.gateway.client;
+package io.troupe.gateway.ports;
 
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.ServiceStatus;
@@ -16,7 +16,7 @@ import java.util.UUID;
  * The nodes by which a client from outside reaches the cluster: those that it was told, and where
  * none of them answers others that it has heard of. Thread-safe; no I/O.
  */
-final class Entrances {
+public final class Entrances {
   /** Others, and different ones each time: those that stand together may be away together. */
   private static final int MOST_OTHERS = 8;
 
@@ -30,7 +30,7 @@ final class Entrances {
    * @param addresses {@code host:port} or {@code host}, with commas between several
    * @throws IllegalArgumentException for what is no address
    */
-  Entrances(String addresses) {
+  public Entrances(String addresses) {
     this.told =
         Arrays.stream(addresses.split(",", -1))
             .map(String::strip)
@@ -40,12 +40,12 @@ final class Entrances {
   }
 
   /** For people. */
-  String told() {
+  public String told() {
     return String.join(", ", told);
   }
 
   /** The one that has answered last; the first where none has. */
-  String last() {
+  public String last() {
     return last;
   }
 
@@ -65,7 +65,7 @@ final class Entrances {
   }
 
   /** Who is to be asked, and the next ones where that is in vain. */
-  List<String> inTurn(DirectoryView view) {
+  public List<String> inTurn(DirectoryView view) {
     SequencedSet<String> all = new LinkedHashSet<>();
     all.add(last);
     all.addAll(told);

@@ -1,4 +1,4 @@
-package io.troupe.gateway.client;
+package io.troupe.gateway.ports;
 
 import java.time.Duration;
 import java.util.List;
@@ -13,7 +13,7 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Asks several, or several times, for the same thing: one answer suffices. */
-final class FirstAnswer {
+public final class FirstAnswer {
   private FirstAnswer() {}
 
   /**
@@ -21,7 +21,7 @@ final class FirstAnswer {
    *
    * @param whom not empty; the first one is asked alone at the beginning
    * @param headStart for him, unless he fails earlier
-   * @param ask of each an answer comes, or a failure
+   * @param ask does not block; each stage completes or fails
    */
   static <W, T> CompletionStage<T> of(
       List<W> whom, Duration headStart, Function<W, CompletionStage<T>> ask) {
@@ -47,7 +47,7 @@ final class FirstAnswer {
     var unused =
         others
             .completeOnTimeout(null, headStart.toMillis(), TimeUnit.MILLISECONDS)
-            .thenRunAsync(
+            .thenRun(
                 () -> {
                   if (!first.isDone()) {
                     whom.stream().skip(1).forEach(asking);
@@ -60,7 +60,7 @@ final class FirstAnswer {
    * Asks again at intervals, and waits for the first answer to any of these questions; those that
    * fail are passed over.
    */
-  static <T> T await(Supplier<CompletionStage<T>> ask, Duration interval, Duration limit)
+  public static <T> T await(Supplier<CompletionStage<T>> ask, Duration interval, Duration limit)
       throws ExecutionException, InterruptedException, TimeoutException {
     CompletableFuture<T> first = new CompletableFuture<>();
     for (long left = limit.dividedBy(interval); ; left--) {

@@ -1,4 +1,4 @@
-package io.troupe.gateway.client;
+package io.troupe.gateway.ports;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;

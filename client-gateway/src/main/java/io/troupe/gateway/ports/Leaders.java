@@ -1,0 +1,46 @@
+package io.troupe.gateway.ports;
+
+import io.troupe.actors.id.NodeId;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * A client's one cache of which member leads a partition or a set. It is only a hint, because a
+ * member that does not lead refuses. Thread-safe.
+ */
+final class Leaders {
+  /** Entries of removed volumes are never used again, so a full cache starts over. */
+  private static final int MAX_GROUPS = 100_000;
+
+  private final Map<Object, NodeId> known = new ConcurrentHashMap<>();
+
+  /** The member to ask first; {@code members} is not empty. */
+  NodeId of(Object group, List<NodeId> members) {
+    NodeId leader = members.size() == 1 ? null : known.get(group);
+    return leader != null && members.contains(leader) ? leader : members.getFirst();
+  }
+
+  /** All members, beginning with the presumed leader. */
+  List<NodeId> inOrder(Object group, List<NodeId> members) {
+    List<NodeId> all = new ArrayList<>(members);
+    Collections.rotate(all, -members.indexOf(of(group, members)));
+    return all;
+  }
+
+  void set(Object group, NodeId leader) {
+    if (!leader.equals(known.get(group))) {
+      if (known.size() >= MAX_GROUPS) {
+        known.clear();
+      }
+      known.put(group, leader);
+    }
+  }
+
+  /** Presumes that the member after {@code node} leads. */
+  void skip(Object group, List<NodeId> members, NodeId node) {
+    set(group, members.get((members.indexOf(node) + 1) % members.size()));
+  }
+}

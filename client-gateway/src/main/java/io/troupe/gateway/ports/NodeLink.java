@@ -1,0 +1,58 @@
+package io.troupe.gateway.ports;
+
+import io.troupe.sharding.link.Introduction;
+import io.troupe.sharding.link.RequestLink;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+
+/** A client's connection to one node. Thread-safe. */
+interface NodeLink {
+  Introduction peer();
+
+  /**
+   * Sends a request. The result fails when the connection ends; a caller that stops waiting
+   * completes it itself.
+   *
+   * @param request a serialized {@link io.troupe.gateway.relay.RelayCommand}
+   * @return a serialized {@link io.troupe.gateway.relay.DirectAnswer}
+   */
+  CompletableFuture<byte[]> ask(byte[] request, Duration limit);
+
+  boolean isOver();
+
+  /** Whether the node has been silent for a second since it was asked. */
+  boolean isOverdue(long nowNanos);
+
+  /** Called every second. Returns false if the node has been silent for several seconds. */
+  boolean ping();
+
+  void close();
+
+  /** The usual kind: an outgoing TCP connection. */
+  record Direct(Introduction peer, RequestLink link) implements NodeLink {
+    @Override
+    public CompletableFuture<byte[]> ask(byte[] request, Duration limit) {
+      return link.ask(request, limit);
+    }
+
+    @Override
+    public boolean isOver() {
+      return link.isOver();
+    }
+
+    @Override
+    public boolean isOverdue(long nowNanos) {
+      return link.isOverdue(nowNanos);
+    }
+
+    @Override
+    public boolean ping() {
+      return link.ping();
+    }
+
+    @Override
+    public void close() {
+      link.close();
+    }
+  }
+}

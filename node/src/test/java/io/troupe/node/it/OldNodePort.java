@@ -1,0 +1,60 @@
+package io.troupe.node.it;
+
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+
+/**
+ * Forwards a port to a node, but spoils the preamble of links so that it reaches Artery, as on a
+ * node of release 0.2.
+ */
+final class OldNodePort implements AutoCloseable {
+  private static final InetAddress HERE = InetAddress.getLoopbackAddress();
+
+  private final ServerSocket server;
+  private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
+
+  OldNodePort(int port, int target) throws IOException {
+    server = new ServerSocket(port, 50, HERE);
+    run(
+        () -> {
+          while (!server.isClosed()) {
+            Socket client = server.accept();
+            run(() -> forward(client, target));
+          }
+          return 0;
+        });
+  }
+
+  private long forward(Socket client, int target) throws IOException {
+    try (client;
+        Socket node = new Socket(HERE, target)) {
+      byte[] first = client.getInputStream().readNBytes(8);
+      if (first[0] == 22 && first[1] == 0) {
+        first[7] = 0;
+      }
+      node.getOutputStream().write(first);
+      run(
+          () -> {
+            try (node) {
+              return client.getInputStream().transferTo(node.getOutputStream());
+            }
+          });
+      return node.getInputStream().transferTo(client.getOutputStream());
+    }
+  }
+
+  private void run(Callable<?> task) {
+    var unused = threads.submit(task);
+  }
+
+  @Override
+  public void close() throws IOException {
+    server.close();
+    threads.shutdownNow();
+  }
+}
