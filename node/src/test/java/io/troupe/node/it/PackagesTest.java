@@ -88,12 +88,7 @@ final class PackagesTest {
                 + " --port "
                 + port)) {
       String source = "127.0.0.1:" + port + "/home";
-      // On a busy machine the first handshakes of two cold JVMs can outlast a verb's patience.
       String at = " --node 127.0.0.1:" + port;
-      Eventually.holds(
-          "the node answers",
-          Duration.ofMinutes(2),
-          () -> Shell.attempt(root, environment() + "usr/bin/troupe status" + at).status() == 0);
       Shell.run(root, environment() + "usr/bin/troupe mkvol home" + at);
 
       assertThat(Shell.attempt(root, environment() + "sbin/mount.troupe " + source + "s " + mount))

@@ -174,25 +174,15 @@ final class TroupeProcess implements AutoCloseable {
     Process start() throws IOException;
   }
 
-  /** Retries a subcommand that found no node: its ten seconds are too few on a busy machine. */
   private static TroupeProcess run(String readyMark, List<String> command, Launcher launcher)
       throws IOException {
-    long end = System.nanoTime() + TimeUnit.SECONDS.toNanos(READY_SECONDS);
-    while (true) {
-      TroupeProcess p = new TroupeProcess(launcher.start(), readyMark);
-      try {
-        p.ready.get(READY_SECONDS, TimeUnit.SECONDS);
-        return p;
-      } catch (ExecutionException | TimeoutException e) {
-        p.close();
-        if (!p.output().contains("no node answers at ") || System.nanoTime() > end) {
-          throw new AssertionError(
-              "not ready: " + String.join(" ", command) + "\n" + p.output(), e);
-        }
-      } catch (InterruptedException e) {
-        p.close();
-        throw new AssertionError(e);
-      }
+    TroupeProcess p = new TroupeProcess(launcher.start(), readyMark);
+    try {
+      p.ready.get(READY_SECONDS, TimeUnit.SECONDS);
+      return p;
+    } catch (ExecutionException | TimeoutException | InterruptedException e) {
+      p.close();
+      throw new AssertionError("not ready: " + String.join(" ", command) + "\n" + p.output(), e);
     }
   }
 
