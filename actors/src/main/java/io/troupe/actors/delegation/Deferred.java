@@ -38,6 +38,22 @@ public sealed interface Deferred {
     /** The calling user, as the client numbers users; empty if unknown. */
     OptionalInt uid();
 
+    /** The inode that is created, named, moved, removed or changed. */
+    long inode();
+
+    /** Describes the change for a log. */
+    default String describe() {
+      return switch (this) {
+        case Make c -> "the new " + c.name() + " in directory " + c.parent();
+        case Link c -> "the link " + c.name() + " in directory " + c.parent();
+        case Unlink c -> "the removal of " + c.name() + " in directory " + c.parent();
+        case RemoveDirectory c -> "the removal of " + c.name() + " in directory " + c.parent();
+        case Rename c -> "the move of " + c.name() + " in directory " + c.parent();
+        case SetAttributes c -> "a change of inode " + c.inode();
+        case ReportSize c -> "the size of inode " + c.inode();
+      };
+    }
+
     /**
      * The equivalent direct request. Authorization, validation and the audit log work on that form.
      *
@@ -86,10 +102,6 @@ public sealed interface Deferred {
               parent, name, target.orElseGet(() -> new byte[0]), caller, replyTo)
           : new VolumeCommand.MakeNode(parent, name, mode, rdev, caller, replyTo);
     }
-
-    public Make named(Name other) {
-      return new Make(at, parent, other, inode, mode, rdev, caller, xlocs, target);
-    }
   }
 
   record Link(FileTime at, long parent, Name name, long inode, @Added OptionalInt uid)
@@ -106,10 +118,6 @@ public sealed interface Deferred {
     @Override
     public VolumeCommand.Change asChange(ActorRef<?> unanswered) {
       return new VolumeCommand.Link(inode, parent, name, unanswered.unsafeUpcast());
-    }
-
-    public Link named(Name other) {
-      return new Link(at, parent, other, inode, uid);
     }
   }
 
@@ -128,10 +136,6 @@ public sealed interface Deferred {
     public VolumeCommand.Change asChange(ActorRef<?> unanswered) {
       return new VolumeCommand.Unlink(parent, name, unanswered.unsafeUpcast());
     }
-
-    public Unlink named(Name other) {
-      return new Unlink(at, parent, other, inode, uid);
-    }
   }
 
   record RemoveDirectory(FileTime at, long parent, Name name, long inode, OptionalInt uid)
@@ -144,10 +148,6 @@ public sealed interface Deferred {
     @Override
     public VolumeCommand.Change asChange(ActorRef<?> unanswered) {
       return new VolumeCommand.RemoveDirectory(parent, name, unanswered.unsafeUpcast());
-    }
-
-    public RemoveDirectory named(Name other) {
-      return new RemoveDirectory(at, parent, other, inode, uid);
     }
   }
 
@@ -187,10 +187,6 @@ public sealed interface Deferred {
       RenameMode mode = replaced == 0 ? RenameMode.NO_REPLACE : RenameMode.REPLACE;
       return new VolumeCommand.Rename(
           parent, name, newParent, newName, mode, unanswered.unsafeUpcast());
-    }
-
-    public Rename named(Name from, Name to, long replacing) {
-      return new Rename(at, parent, from, inode, newParent, to, replacing, uid);
     }
   }
 

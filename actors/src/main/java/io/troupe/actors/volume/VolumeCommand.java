@@ -298,7 +298,13 @@ public sealed interface VolumeCommand {
    *
    * @param number as in {@link RenewTerm}: behind a larger one it does nothing
    */
-  record EndTerm(long holder, long number, ActorRef<Result<Done>> replyTo) implements Asked {}
+  record EndTerm(long holder, long number, ActorRef<Result<Done>> replyTo) implements Asked {
+    /**
+     * The number with which a process that has replayed the holder's backlog releases its claims.
+     * The term runs out by itself, because the holder's kernel may still have caches.
+     */
+    public static final long CLAIMS_ONLY = Long.MIN_VALUE;
+  }
 
   /**
    * Asks to hold inodes alone, of a directory with all its names: whoever else reads or changes

@@ -35,6 +35,17 @@ final class Backlog {
    * @param opens by inode the number of the change that makes it
    */
   record Batch(long first, List<Deferred> changes, Map<Long, Long> opens) {
+    /** Its mutations with numbers in that range, both ends included. */
+    List<Deferred.Mutation> mutations(long from, long to) {
+      List<Deferred.Mutation> found = new ArrayList<>();
+      for (int i = 0; i < changes.size(); i++) {
+        if (first + i >= from && first + i <= to && changes.get(i) instanceof Deferred.Mutation c) {
+          found.add(c);
+        }
+      }
+      return found;
+    }
+
     /** The files that the batch creates or gives a size. */
     List<Long> writtenFiles() {
       List<Long> inodes = new ArrayList<>();

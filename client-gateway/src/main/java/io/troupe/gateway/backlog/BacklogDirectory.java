@@ -21,6 +21,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,6 +43,7 @@ import org.slf4j.LoggerFactory;
 public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer serializer)
     implements BacklogShelf, BacklogFile.Codec {
   private static final Logger LOG = LoggerFactory.getLogger(BacklogDirectory.class);
+  private static final Duration KEPT_EMPTY = Duration.ofDays(1);
   private static final String PREFIX = "troupe-backlog-";
   private static final Pattern NAME =
       Pattern.compile(PREFIX + "(.{36})-([0-9]{1,4})-.*-([0-9a-f]+)");
@@ -193,22 +195,31 @@ public record BacklogDirectory(Path directory, VolumeId volume, KryoSerializer s
             .equals((int) new UnixSystem().getUid());
   }
 
-  private static Optional<Entry> sortOut(Locked left, boolean isOfThisVolume) {
+  private static Optional<Entry> sortOut(Locked left, boolean isOfThisVolume) throws IOException {
+    Instant oldest = Instant.now().minus(Deferred.KEPT);
     BacklogFile file = left.file();
 
     if (file.isOfLaterVersion()) {
       LOG.warn(
           "file={} event=backlog-of-later-version advice=\"mount the volume with that one\"",
           left.path());
-    } else if (file.isEmpty()) {
-      left.close(true);
-    } else if (!file.isOfThisBoot() || file.isOlderThan(Instant.now().minus(Deferred.KEPT))) {
+      return Optional.empty();
+    }
+    if (!file.isEmpty() && (!file.isOfThisBoot() || file.isOlderThan(oldest))) {
       LOG.warn(
           "file={} event=backlog-dropped effect=\"the last changes of a mount that has ended are lost\"",
           left.path());
-      left.close(true);
-    } else if (isOfThisVolume) {
+      file.clear();
+    }
+    if (isOfThisVolume) {
       return Optional.of(left);
+    }
+    // The next mount of that volume needs the file to release the claims of its holder.
+    if (file.isEmpty()
+        && Files.getLastModifiedTime(left.path())
+            .toInstant()
+            .isBefore(Instant.now().minus(KEPT_EMPTY))) {
+      left.close(true);
     }
     return Optional.empty();
   }

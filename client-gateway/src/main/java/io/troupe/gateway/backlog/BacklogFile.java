@@ -118,6 +118,10 @@ public final class BacklogFile {
     return Optional.of(new Noted(number, change, end));
   }
 
+  void clear() {
+    WORD.setRelease(memory, (long) BEGIN, word(END));
+  }
+
   /** With all before it. */
   void remove(Noted last) {
     WORD.setRelease(memory, (long) BEGIN, last.end());

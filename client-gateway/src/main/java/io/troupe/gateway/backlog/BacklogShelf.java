@@ -20,7 +20,8 @@ public interface BacklogShelf {
   Optional<Entry> begin(int partition, long holder);
 
   /**
-   * Those with changes whose process is no more.
+   * Those whose process has ended. An empty one still names a holder whose claims have to be
+   * released.
    *
    * @param dead a holder of which that is known
    */

@@ -2,13 +2,14 @@ package io.troupe.gateway.backlog;
 
 import io.troupe.actors.access.Grant;
 import io.troupe.actors.delegation.Claimed;
+import io.troupe.actors.delegation.Subjects;
 import io.troupe.actors.delegation.Taken;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
-import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.volume.VolumeCommand;
@@ -33,7 +34,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -93,10 +93,7 @@ public final class Backlogs {
   private final Around around;
   private final Map<Integer, Optional<Lane>> lanes = new ConcurrentHashMap<>();
 
-  // Batches with conflicts, and how many of them a sync has reported.
-  private final AtomicLong conflicts = new AtomicLong();
-  private final AtomicLong reportedConflicts = new AtomicLong();
-
+  private final RefusedChanges refused = new RefusedChanges();
   private volatile Optional<Deferring> deferring = Optional.empty();
 
   public Backlogs(Around around) {
@@ -277,8 +274,16 @@ public final class Backlogs {
                 partition,
                 r ->
                     new VolumeCommand.HandOver(
-                        note.a(), 1, List.of(), List.of(), around.opens().get().session(), r));
-    return answer.thenApply(result -> result.map(taken -> taken.upTo() >= note.d()));
+                        note.a(),
+                        note.d(),
+                        List.of(),
+                        List.of(),
+                        around.opens().get().session(),
+                        r));
+    return answer.thenApply(
+        result ->
+            result.map(
+                t -> t.upTo() >= note.d() && (t.refusedFrom() == 0 || t.refusedFrom() > note.d())));
   }
 
   /** See {@link io.troupe.gateway.delegation.Writes#handOver}. */
@@ -307,7 +312,7 @@ public final class Backlogs {
     if (!isUnsent(inode)) {
       return notReported();
     }
-    long conflictsBefore = conflicts.get();
+    long refusedBefore = refused.batches();
     return defer(
             partition,
             Kind.REPORT,
@@ -316,18 +321,18 @@ public final class Backlogs {
         .thenCompose(
             report ->
                 report
-                    .map(r -> syncReport(partition, r.attributes(), conflictsBefore))
+                    .map(r -> syncReport(partition, r.attributes(), refusedBefore))
                     .orElseGet(Backlogs::notReported));
   }
 
   private CompletionStage<Result<Optional<Attributes>>> syncReport(
-      PartitionId partition, Attributes reported, long conflictsBefore) {
+      PartitionId partition, Attributes reported, long refusedBefore) {
     return handOverAndSync(partition.number())
         .thenApply(
             result ->
                 result.map(
                     isSynced ->
-                        isSynced && conflicts.get() == conflictsBefore
+                        isSynced && refused.batches() == refusedBefore
                             ? Optional.of(reported)
                             : Optional.empty()));
   }
@@ -358,18 +363,25 @@ public final class Backlogs {
     return courier(PartitionId.numberOf(inode)).filter(c -> c.isUnsent(inode)).isPresent();
   }
 
-  /** What a sync comes to: once it tells that something was not carried out as it was answered. */
-  public Result<Done> synced(Result<Done> result) {
-    long count = conflicts.get();
-    return result instanceof Result.Ok<Done>
-            && reportedConflicts.getAndAccumulate(count, Math::max) < count
-        ? Result.failed(
-            Errno.EIO, "others have changed the same while this mount was cut off; see its log")
-        : result;
+  public RefusedChanges refused() {
+    return refused;
+  }
+
+  /**
+   * Fails once if this mount's creation of the name was refused. The program that removes or
+   * renames its lock file would otherwise take away the lock of the client that has the name now.
+   */
+  CompletionStage<Result<Done>> checkRemoval(long directory, Name name) {
+    CompletionStage<Result<Done>> flushed =
+        around.holder().isDeferred(Subjects.ofName(directory, name))
+            ? handOver(PartitionId.numberOf(directory))
+            : CompletableFuture.completedFuture(OK);
+    return flushed.thenApply(
+        r -> refused.forgetName(directory, name) ? RefusedChanges.error(directory) : r);
   }
 
   private Courier courier(BacklogShelf.Entry entry) {
-    return new Courier(around, entry, conflicts::incrementAndGet);
+    return new Courier(around, entry, refused);
   }
 
   /**
@@ -395,10 +407,26 @@ public final class Backlogs {
         .handOver()
         .thenApply(
             result -> {
-              courier.end();
+              if (result instanceof Result.Ok<Done>) {
+                releaseClaims(left, courier);
+              } else {
+                courier.end();
+              }
               around.timer().after(KEPT_OPEN, () -> open.forEach(around.opens().get()::close));
               return result;
             });
+  }
+
+  /** In the background, so that an unavailable partition with an empty backlog delays no mount. */
+  private void releaseClaims(BacklogShelf.Entry left, Courier courier) {
+    long holder = left.file().holder();
+    CompletionStage<Result<Done>> released =
+        around
+            .mrc()
+            .ask(
+                new PartitionId(around.volume(), left.partition()),
+                r -> new VolumeCommand.EndTerm(holder, VolumeCommand.EndTerm.CLAIMS_ONLY, r));
+    var unused = released.whenComplete((result, failure) -> courier.end());
   }
 
   /** Defers nothing more; what the MRC does not have by now is left for the next mount. */

@@ -66,6 +66,11 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
       Function<Foreseen, T> deferred,
       LongFunction<CompletionStage<Result<T>>> carriedOut,
       Supplier<CompletionStage<Result<T>>> atMrc) {
+    if (backlogs.isPresent()
+        && kind != Backlogs.Kind.REPORT
+        && backlogs.get().refused().isLost(inode)) {
+      return CompletableFuture.completedFuture(RefusedChanges.error(inode));
+    }
     if (backlogs.isEmpty() || memo.before().filter(note -> !note.isDeferred()).isPresent()) {
       return atMrc.get();
     }
@@ -92,9 +97,11 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
   private CompletionStage<Result<Attributes>> named(
       Mrc by,
       long parent,
+      Name name,
       Backlogs.Foresight foresight,
       Function<ActorRef<Result<Attributes>>, VolumeCommand.Repeatable> command) {
     Memo memo = Memo.ofCall();
+    var unused = forgetRefusal(parent, name);
     return change(
         parent,
         Backlogs.Kind.PLAIN,
@@ -105,12 +112,30 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
         () -> by.once(partition(parent), memo, command));
   }
 
+  /** Returns whether an earlier creation of the name was refused. */
+  private boolean forgetRefusal(long parent, Name name) {
+    return backlogs.isPresent() && backlogs.get().refused().forgetName(parent, name);
+  }
+
+  /** A change that removes a name. */
   private CompletionStage<Result<Done>> done(
       long parent,
+      Name name,
       Memo memo,
       Backlogs.Foresight foresight,
       Runnable beforeMrc,
       Function<ActorRef<Result<Done>>, VolumeCommand.Repeatable> command) {
+    if (forgetRefusal(parent, name)) {
+      return CompletableFuture.completedFuture(RefusedChanges.error(parent));
+    }
+    Function<Result<Done>, CompletionStage<Result<Done>>> atMrc =
+        checked -> {
+          if (checked instanceof Result.Failed<Done>) {
+            return CompletableFuture.completedFuture(checked);
+          }
+          beforeMrc.run();
+          return mrc.across().once(partition(parent), memo, command);
+        };
     return change(
         parent,
         Backlogs.Kind.PLAIN,
@@ -118,10 +143,11 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
         foresight,
         change -> Done.DONE,
         inode -> now(Done.DONE),
-        () -> {
-          beforeMrc.run();
-          return mrc.across().once(partition(parent), memo, command);
-        });
+        () ->
+            backlogs
+                .map(b -> b.checkRemoval(parent, name))
+                .orElseGet(() -> now(Done.DONE))
+                .thenCompose(atMrc));
   }
 
   private static int modeOf(FileType type, int mode) {
@@ -131,6 +157,7 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
   /** A regular file that is open then. */
   public CompletionStage<Result<Created>> create(
       long parent, Name name, int mode, Caller caller, Memo memo) {
+    var unused = forgetRefusal(parent, name);
     return this.<Created>change(
         parent,
         Backlogs.Kind.OPENING,
@@ -161,6 +188,7 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
     return named(
         mrc,
         parent,
+        name,
         (f, places) ->
             type.flatMap(
                 t -> f.make(parent, name, modeOf(t, mode), rdev, caller, Optional.empty(), places)),
@@ -172,6 +200,7 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
     return named(
         mrc,
         parent,
+        name,
         (f, places) ->
             f.make(
                 parent,
@@ -189,6 +218,7 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
     return named(
         mrc,
         parent,
+        name,
         (f, places) ->
             target.length == 0 || target.length > AttributeRules.MAX_TARGET_BYTES
                 ? Optional.empty()
@@ -207,6 +237,7 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
     return named(
         mrc.across(),
         parent,
+        name,
         (f, places) -> f.link(inode, parent, name),
         r -> new VolumeCommand.Link(inode, parent, name, r));
   }
@@ -217,6 +248,7 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
   public CompletionStage<Result<Done>> unlink(long parent, Name name, Runnable beforeMrc) {
     return done(
         parent,
+        name,
         Memo.ofCall(),
         (f, places) -> f.unlink(parent, name),
         beforeMrc,
@@ -227,6 +259,7 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
     boolean mayDefer = backlogs.filter(Backlogs::defersRemoveDirectory).isPresent();
     return done(
         parent,
+        name,
         Memo.ofCall(),
         (f, places) -> mayDefer ? f.removeDirectory(parent, name) : Optional.empty(),
         () -> {},
@@ -244,8 +277,10 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
       RenameMode mode,
       Memo memo,
       Runnable beforeMrc) {
+    var unused = forgetRefusal(newParent, newName);
     return done(
         parent,
+        name,
         memo,
         (f, places) ->
             mode == RenameMode.REPLACE || mode == RenameMode.NO_REPLACE

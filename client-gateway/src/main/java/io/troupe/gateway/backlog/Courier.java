@@ -1,5 +1,6 @@
 package io.troupe.gateway.backlog;
 
+import io.troupe.actors.delegation.Deferred;
 import io.troupe.actors.delegation.Taken;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -62,15 +63,15 @@ final class Courier {
   private boolean hasEnded;
   private long unwelcomeUntil;
   private volatile boolean isBehind;
-  private final Runnable conflict;
+  private final RefusedChanges refused;
 
   /**
    * With what is in the file.
    *
-   * @param conflict is run where a change was not carried out as it was answered
+   * @param refused receives the changes that the MRC refuses
    */
-  Courier(Backlogs.Around around, BacklogShelf.Entry entry, Runnable conflict) {
-    this.conflict = conflict;
+  Courier(Backlogs.Around around, BacklogShelf.Entry entry, RefusedChanges refused) {
+    this.refused = refused;
     this.around = around;
     this.partition = new PartitionId(around.volume(), entry.partition());
     this.entry = entry;
@@ -202,7 +203,7 @@ final class Courier {
    * trip of a separate sync.
    *
    * @return false if a sync is still needed: there was nothing to send, the last change was on its
-   *     way already, or its batch had a conflict
+   *     way already, or its batch was refused
    */
   CompletionStage<Result<Boolean>> handOverAndSync() {
     SyncRequest request;
@@ -280,7 +281,7 @@ final class Courier {
       Backlog.Batch batch, Map<Long, Consumer<Boolean>> counting, Result<Taken> result) {
     long upTo =
         switch (result) {
-          case Result.Ok<Taken>(Taken taken) -> taken(taken);
+          case Result.Ok<Taken>(Taken taken) -> taken(batch, taken);
           case Result.Failed<Taken> f ->
               f.errno() == Errno.ESTALE ? Long.MAX_VALUE : 0; // with its volume
         };
@@ -307,18 +308,37 @@ final class Courier {
     }
   }
 
-  private long taken(Taken taken) {
+  private long taken(Backlog.Batch batch, Taken taken) {
     if (!taken.isWelcome()) {
       around.holder().dropClaims(partition.number());
     }
     if (!taken.conflicts().isEmpty()) {
-      for (String what : taken.conflicts()) {
-        LOG.error("partition={} event=conflict detail={}", partition, NameText.quote(what));
-      }
-      conflict.run();
-      around.holder().misled(partition.number());
+      refused(batch, taken);
     }
     return taken.upTo();
+  }
+
+  private void refused(Backlog.Batch batch, Taken taken) {
+    List<Deferred.Mutation> changes = batch.mutations(taken.refusedFrom(), taken.upTo());
+    boolean isCertain = taken.refusedFrom() != 0;
+    refused.add(changes, isCertain);
+    around.holder().misled(partition.number());
+    synchronized (this) {
+      // The answer to a recall ends the eviction, so it has to follow all dependent changes.
+      waiters.replaceAll(w -> new Waiter(backlog.last(), w.over()));
+    }
+    for (String why : taken.conflicts()) {
+      LOG.error("partition={} event=conflict detail={}", partition, NameText.quote(why));
+    }
+    if (isCertain) {
+      for (Deferred.Mutation c : changes) {
+        LOG.error(
+            "partition={} inode={} event=change-refused change={}",
+            partition,
+            c.inode(),
+            NameText.quote(c.describe()));
+      }
+    }
   }
 
   private void tellWaiters(Result<?> result) {

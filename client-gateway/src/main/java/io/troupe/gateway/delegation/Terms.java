@@ -339,10 +339,20 @@ final class Terms {
       term.lastAnswered = number;
     }
     var unused = outer.lost(partition);
+    // The end of the term releases the claims, which have to protect what is left in the backlog.
     CompletionStage<Result<Done>> asked =
         around
-            .cluster()
-            .askVolume(id(partition), r -> new VolumeCommand.EndTerm(around.id(), number, r));
+            .writes()
+            .handOver(partition)
+            .thenCompose(
+                flushed ->
+                    flushed instanceof Result.Failed<Done>
+                        ? CompletableFuture.completedFuture(flushed)
+                        : around
+                            .cluster()
+                            .askVolume(
+                                id(partition),
+                                r -> new VolumeCommand.EndTerm(around.id(), number, r)));
     return asked.toCompletableFuture();
   }
 

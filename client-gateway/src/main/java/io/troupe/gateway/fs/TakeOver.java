@@ -57,6 +57,7 @@ record TakeOver(
     Flush flush,
     ClientLocks locks,
     Backlogs backlogs,
+    RefusalErrors refusals,
     Optional<BacklogShelf> shelf,
     WriteBack writeBack,
     WriteRecovery recovery,
@@ -302,6 +303,7 @@ record TakeOver(
 
   /** Reopens a handle, and syncs what the dead process has written through it. */
   private CompletionStage<?> open(Inherited file) {
+    refusals.inherited(file.handle(), file.inode());
     return untilAnswered(() -> opener.open(file.inode(), false))
         .thenAccept(
             opened -> {

@@ -104,6 +104,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private final SharedContent shared;
   private final RangeCopies copies;
   private final Backlogs backlogs;
+  private final RefusalErrors refusals;
   private final HeldReads reads;
   private final ChangeCalls changes;
   private final Vouching vouching;
@@ -204,6 +205,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
         new Backlogs(
             new Backlogs.Around(
                 volume, cluster, plain, holder, retry.timer(), this.clock, this::opener));
+    this.refusals = new RefusalErrors(backlogs.refused(), files);
+    backlogs.refused().onRefusal(refusals::refused);
     this.reads = new HeldReads(volume, mrc, holder);
     this.changes = new ChangeCalls(volume, mrc, Optional.of(backlogs));
     this.partitions = new Partitions(volume, cluster);
@@ -327,6 +330,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             flush,
             locks,
             backlogs,
+            refusals,
             shelf,
             writeBack,
             recovery,
@@ -434,19 +438,19 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Attributes>> lookup(long parent, Name name) {
-    return attributes.lookup(parent, name);
+    return refusals.onInode(parent, () -> attributes.lookup(parent, name));
   }
 
   @Override
   public CompletionStage<Result<Attributes>> getAttributes(long inode) {
-    return attributes.get(inode);
+    return refusals.onInode(inode, () -> attributes.get(inode));
   }
 
   @Override
   public CompletionStage<Result<DirectoryPage>> readDirectory(
       long inode, long afterCookie, int maxEntries) {
     CompletionStage<Result<DirectoryPage>> page =
-        names.readDirectory(inode, afterCookie, maxEntries);
+        refusals.onInode(inode, () -> names.readDirectory(inode, afterCookie, maxEntries));
     return afterCookie > 0 ? page : page.whenComplete((first, failure) -> prefetch.listed(inode));
   }
 
@@ -599,7 +603,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<OpenedFile>> open(long inode, boolean truncate) {
-    return opened(truncate ? opener.open(inode, true) : openAhead.open(inode));
+    return refusals.onInode(
+        inode, () -> opened(truncate ? opener.open(inode, true) : openAhead.open(inode)));
   }
 
   private static CompletionStage<Result<OpenedFile>> opened(
@@ -611,6 +616,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   public CompletionStage<Result<Done>> release(long handle) {
     OpenInode open = files.ofHandle(handle);
     openAhead.forget(handle);
+    refusals.released(handle);
     CompletionStage<Result<Done>> released = opener.release(handle);
     return open == null
         ? released
@@ -646,7 +652,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes) {
-    return opener.truncate(inode, sizeBytes);
+    return refusals.onInode(inode, () -> opener.truncate(inode, sizeBytes));
   }
 
   // ---- content
@@ -654,11 +660,17 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Integer>> read(
       long handle, long offset, MemorySegment destination) {
-    return shared.looking(
+    return refusals.onHandle(
         handle,
         () ->
-            prefetch.read(
-                handle, offset, destination, () -> calls.read(handle, offset, destination)));
+            shared.looking(
+                handle,
+                () ->
+                    prefetch.read(
+                        handle,
+                        offset,
+                        destination,
+                        () -> calls.read(handle, offset, destination))));
   }
 
   @Override
@@ -669,37 +681,53 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<Integer>> write(
       long handle, long offset, MemorySegment source, boolean clearPrivileges) {
-    return shared.writing(handle, () -> calls.write(handle, offset, source, clearPrivileges, true));
+    return refusals.onHandle(
+        handle,
+        () ->
+            shared.writing(
+                handle, () -> calls.write(handle, offset, source, clearPrivileges, true)));
   }
 
   @Override
   public CompletionStage<Result<Integer>> writeThrough(
       long handle, long offset, MemorySegment source, boolean clearPrivileges) {
-    return shared.writing(
-        handle, () -> calls.write(handle, offset, source, clearPrivileges, false));
+    return refusals.onHandle(
+        handle,
+        () ->
+            shared.writing(
+                handle, () -> calls.write(handle, offset, source, clearPrivileges, false)));
   }
 
   @Override
   public CompletionStage<Result<Long>> append(
       long handle, MemorySegment source, boolean clearPrivileges) {
     Memo memo = Memo.ofCall();
-    return shared.telling(
-        handle, shared.looking(handle, () -> calls.append(handle, source, clearPrivileges, memo)));
+    return refusals.onHandle(
+        handle,
+        () ->
+            shared.telling(
+                handle,
+                shared.looking(handle, () -> calls.append(handle, source, clearPrivileges, memo))));
   }
 
   @Override
   public CompletionStage<Result<Done>> allocate(
       long handle, long offset, long length, boolean keepsSize, boolean clearPrivileges) {
-    return shared.telling(
+    return refusals.onHandle(
         handle,
-        shared.looking(
-            handle, () -> calls.allocate(handle, offset, length, keepsSize, clearPrivileges)));
+        () ->
+            shared.telling(
+                handle,
+                shared.looking(
+                    handle,
+                    () -> calls.allocate(handle, offset, length, keepsSize, clearPrivileges))));
   }
 
   @Override
   public CompletionStage<Result<Done>> punch(
       long handle, long offset, long length, boolean clearPrivileges) {
-    return shared.telling(handle, calls.punch(handle, offset, length, clearPrivileges));
+    return refusals.onHandle(
+        handle, () -> shared.telling(handle, calls.punch(handle, offset, length, clearPrivileges)));
   }
 
   @Override
@@ -710,7 +738,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Long>> seek(long handle, long offset, boolean hole) {
-    return shared.looking(handle, () -> calls.seek(handle, offset, hole));
+    return refusals.onHandle(
+        handle, () -> shared.looking(handle, () -> calls.seek(handle, offset, hole)));
   }
 
   @Override
@@ -725,17 +754,17 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> flush(long handle) {
-    return calls.flush(handle);
+    return calls.flush(handle).thenApply(r -> refusals.closed(handle, r));
   }
 
   @Override
   public CompletionStage<Result<Done>> fsync(long handle) {
-    return calls.fsync(handle, Flushing.FSYNC).thenApply(backlogs::synced);
+    return calls.fsync(handle, Flushing.FSYNC).thenApply(r -> refusals.fileSynced(handle, r));
   }
 
   @Override
   public CompletionStage<Result<Done>> fdatasync(long handle) {
-    return calls.fsync(handle, Flushing.DATASYNC).thenApply(backlogs::synced);
+    return calls.fsync(handle, Flushing.DATASYNC).thenApply(r -> refusals.fileSynced(handle, r));
   }
 
   @Override
@@ -748,7 +777,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
                 result.equals(Result.ok(false))
                     ? mrc.sync(partition)
                     : CompletableFuture.completedFuture(result.map(isSynced -> Done.DONE)))
-        .thenApply(backlogs::synced);
+        .thenApply(r -> refusals.inodeSynced(inode, r));
   }
 
   @Override
@@ -764,7 +793,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
                             content instanceof Result.Ok<Done>
                                 ? all.map(synced -> Done.DONE)
                                 : content))
-        .thenApply(backlogs::synced);
+        .thenApply(refusals::volumeSynced);
   }
 
   /**

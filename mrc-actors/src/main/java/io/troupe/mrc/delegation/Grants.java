@@ -22,7 +22,7 @@ import org.apache.pekko.actor.typed.ActorRef;
 /**
  * The delegations of one partition. Nothing says to a holder that it has one: it has what it has
  * read or changed, until it is recalled. A holder that does not answer a recall in time is given
- * up, when its term is over by its own clock, too.
+ * up, when its term is over by its own clock, too. Only its {@link Claims} outlast that.
  *
  * <p>Time is counted in ticks, which do not come while the process stands still: nobody is given up
  * for that. One thread, no I/O, no clock.
@@ -62,6 +62,7 @@ public final class Grants {
   }
 
   private final Port port;
+  private final Claims claims;
   private final Set<Rule> rules;
   private final Map<Long, Holder> holders = new LinkedHashMap<>();
   private final Holdings holdings = new Holdings();
@@ -81,15 +82,20 @@ public final class Grants {
    *
    * @param random numbers of terms and recalls follow it, and are no other Volume's
    */
-  public Grants(Port port, long random, Set<Rule> rules) {
+  public Grants(Port port, Claims claims, long random, Set<Rule> rules) {
+    this.claims = claims;
     this.port = port;
     this.numbers = random;
     this.rules = rules;
   }
 
-  /** Whether nobody has a term, and no file is blocked. */
+  public Claims claims() {
+    return claims;
+  }
+
+  /** Whether nobody has a term or a claim, and no file is blocked. */
   public boolean isIdle() {
-    return holders.isEmpty() && recovery.recalls.isEmpty();
+    return holders.isEmpty() && recovery.recalls.isEmpty() && !claims.hasAbsent();
   }
 
   // ---- terms
@@ -151,27 +157,52 @@ public final class Grants {
     if (c.handsOver()) {
       holder.handsOverUntil = tick + HANDING_TICKS;
     }
-    c.heard().forEach(n -> Optional.ofNullable(holder.recalls.get(n)).ifPresent(this::heard));
-    c.done().forEach(n -> Optional.ofNullable(holder.recalls.get(n)).ifPresent(this::done));
+    claims.heardFrom(holder.id);
+    c.heard().forEach(n -> answered(holder, n, this::heard));
+    c.done().forEach(n -> answered(holder, n, this::done));
+    if (claims.owesFlush(holder.id)
+        && holder.recalls.values().stream().noneMatch(r -> r.endsClaims() && !r.isHeard)) {
+      // Sent only with the term, whose new number makes the holder drop its claims first.
+      Recall flush = new Recall(++numbers, Recall.Cause.WANTED, List.of(), OpenRecall.BACKLOG);
+      holdings.begun(new OpenRecall(holder, flush, tick));
+    }
     long since = rules.contains(Rule.SHORTEN_TERMS) ? holder.owesSince(tick) : tick;
     List<Recall> repeated =
         holder.recalls.values().stream()
-            .filter(r -> r.tick < tick - 1 || r.recall.cause() == Recall.Cause.ALL)
+            .filter(r -> r.tick < tick - 1 || r.endsClaims())
             .limit(MAX_REPEATED)
             .map(r -> r.recall)
             .toList();
     return new Term(holder.term, (int) ((since + TERM_TICKS - tick) * TICK.toMillis()), repeated);
   }
 
+  private void answered(Holder holder, long number, Consumer<OpenRecall> step) {
+    OpenRecall r = holder.recalls.get(number);
+    if (r == null) {
+      return;
+    }
+    if (!r.isHeard && r.endsClaims()) {
+      claims.release(holder.id);
+    } else if (!r.isHeard) {
+      claims.remove(holder.id, r.recall.alone());
+    }
+    step.accept(r);
+  }
+
   public void end(VolumeCommand.EndTerm c) {
     Holder holder = holders.get(c.holder());
-    if (holder != null && c.number() > holder.number) {
+    if (holder == null || c.number() == VolumeCommand.EndTerm.CLAIMS_ONLY) {
+      claims.release(c.holder());
+    } else if (c.number() > holder.number) {
+      claims.release(c.holder());
       giveUp(holder);
     }
   }
 
-  public void tick() {
+  /** Advances by one tick, which has really taken that long. */
+  public void tick(long elapsedMillis) {
     tick++;
+    claims.advance(elapsedMillis);
     holders.values().stream().filter(this::isOverdue).toList().forEach(this::giveUp);
   }
 
@@ -183,6 +214,11 @@ public final class Grants {
   private void giveUp(Holder holder) {
     holders.remove(holder.id);
     holdings.removeAll(holder);
+    claims.expired(
+        holder.id, TICK.multipliedBy(tick - holder.owesSince(tick)), () -> endRecalls(holder));
+  }
+
+  private void endRecalls(Holder holder) {
     port.gone(holder.id);
     List.copyOf(holder.recalls.values()).forEach(this::done);
     port.released(holder.id);
@@ -262,7 +298,7 @@ public final class Grants {
    */
   public List<Long> claim(long id, List<Long> inodes) {
     Holder holder = holders.get(id);
-    if (holder == null || holder.session.isEmpty()) {
+    if (holder == null || holder.session.isEmpty() || claims.owesFlush(id)) {
       return List.of();
     }
     Set<Long> busy = new HashSet<>();
@@ -280,8 +316,9 @@ public final class Grants {
         inodes.stream()
             .filter(
                 i -> !busy.contains(i) && !busy.contains(Subjects.firstIn(i)) && isFree(holder, i))
-            .filter(i -> holdings.unheard(List.of(i)).isEmpty())
+            .filter(i -> holdings.unheard(List.of(i)).isEmpty() && !claims.isOfAbsent(i))
             .toList();
+    claims.add(id, free);
     grant(id, free, free);
     return free;
   }
@@ -318,13 +355,16 @@ public final class Grants {
    */
   public boolean holdsBack(long reader, long directory, Runnable again) {
     return rules.contains(Rule.LOOKUPS_ASK_THE_WRITER)
-        && waitsForWriters(reader, List.of(directory), true, again);
+        && (claims.holdsBack(reader, List.of(directory), true, again)
+            || waitsForWriters(reader, List.of(directory), true, again));
   }
 
   /** The same of a change that rests on these inodes. */
   public boolean holdsBack(Author author, List<Long> inodes, Runnable again) {
     return rules.contains(Rule.CHANGES_ASK_THE_WRITER)
-        && waitsForWriters(author.holder(), inodes, author.waits() != Author.Waits.FOR_NONE, again);
+        && (claims.holdsBack(author.holder(), inodes, false, again)
+            || waitsForWriters(
+                author.holder(), inodes, author.waits() != Author.Waits.FOR_NONE, again));
   }
 
   /**
@@ -360,6 +400,9 @@ public final class Grants {
    */
   public boolean admits(long reader, List<Long> subjects, Runnable again) {
     askWriters(reader, subjects);
+    if (claims.holdsBack(reader, subjects, true, again)) {
+      return false;
+    }
     Wait wait = untilHeard(subjects, again);
     if (!wait.isForNothing()) {
       wait.go();
@@ -379,6 +422,9 @@ public final class Grants {
    * @param answer with the records as they are now
    */
   public void admitAgain(long reader, List<Long> subjects, Runnable again, Runnable answer) {
+    if (claims.holdsBack(reader, subjects, true, again)) {
+      return;
+    }
     if (holdings.unheard(subjects).stream().anyMatch(r -> r.holder == recovery)) {
       untilHeard(subjects, again).go(); // the records of a blocked file were outdated before
       return;

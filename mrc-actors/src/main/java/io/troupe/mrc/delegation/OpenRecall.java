@@ -8,6 +8,12 @@ import java.util.Set;
 
 /** A recall that is not done, and who waits for it. */
 final class OpenRecall {
+  /**
+   * No inode has this number. Clients of all versions flush their backlog before they answer a
+   * recall of it.
+   */
+  static final List<Long> BACKLOG = List.of(Long.MAX_VALUE);
+
   final Holder holder;
   final Recall recall;
   final long tick;
@@ -33,6 +39,11 @@ final class OpenRecall {
   /** Whether its holder knows other things than the records. */
   boolean matters() {
     return isOutdated || !recall.alone().isEmpty();
+  }
+
+  /** Whether the answer means that the holder has no claims and an empty backlog. */
+  boolean endsClaims() {
+    return recall.cause() == Recall.Cause.ALL || recall.alone().equals(BACKLOG);
   }
 
   List<Long> concerned() {

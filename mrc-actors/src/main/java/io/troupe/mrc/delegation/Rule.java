@@ -29,5 +29,11 @@ public enum Rule {
   /** Who does not answer a recall gets no more time than it has. */
   SHORTEN_TERMS,
   /** Requests about a file wait while its size is recovered from the OSDs. */
-  WAIT_FOR_SIZE_RECOVERY
+  WAIT_FOR_SIZE_RECOVERY,
+  /** Requests wait for the claims of a holder whose term has expired. */
+  WAIT_FOR_CLAIMS,
+  /** Claims and evictions survive a restart of the Volume. */
+  RECORD_CLAIMS,
+  /** The whole backlog of an evicted holder is refused. */
+  REFUSE_EVICTED
 }

@@ -332,6 +332,10 @@ public final class Namespace {
     return tree.holders();
   }
 
+  public Map<ClaimRecords.Key, Long> claims() {
+    return ClaimRecords.all(partition, records);
+  }
+
   /** The files whose OSDs may have a newer size. */
   public List<SizeMarks.Mark> sizeMarks() {
     return SizeMarks.all(partition, records);

@@ -4,7 +4,6 @@ import io.troupe.actors.across.Share;
 import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.across.Vote;
 import io.troupe.actors.audit.AuditEntry;
-import io.troupe.actors.delegation.Deferred;
 import io.troupe.actors.delegation.Reserved;
 import io.troupe.actors.delegation.Taken;
 import io.troupe.actors.errors.Done;
@@ -32,8 +31,8 @@ import io.troupe.actors.volume.XattrMode;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import io.troupe.mrc.placement.FilePlacement;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
@@ -150,18 +149,20 @@ public final class NamespaceChange {
   /**
    * See {@link VolumeCommand.HandOver}.
    *
-   * @param isAlone whether its holder has held an inode alone all the time
    * @param auditedClient the client's name, if the volume has an audit log
-   * @param each is told of those that are carried out now
    */
   public Result<Taken> take(
-      VolumeCommand.HandOver changes,
-      LongPredicate isAlone,
-      Optional<String> auditedClient,
-      Consumer<Deferred> each) {
+      VolumeCommand.HandOver changes, BacklogOwner owner, Optional<String> auditedClient) {
     ChangePipeline pipeline =
         new ChangePipeline(tree, overlay, removal, now, changes, auditedClient);
-    return new Taking(tree, pipeline, removal, feed, now, isAlone).take(changes, each);
+    return new Taking(tree, pipeline, removal, feed, now, owner).take(changes);
+  }
+
+  /** Writes {@link ClaimRecords}, unless the volume is being removed. */
+  public void recordClaims(Map<ClaimRecords.Key, Long> records) {
+    if (isLive()) {
+      records.forEach((key, bits) -> ClaimRecords.put(tree.partition, overlay, key, bits));
+    }
   }
 
   /** Remembers that somebody may have delegations; ENOENT where the volume is not to stay. */

@@ -26,7 +26,10 @@ public enum Table {
   DECISION("mrc.decision"),
   /** volume, partition → policy and counters. */
   HEAD("mrc.head"),
-  /** volume, partition, holder → 1: it may have delegations. Also has the {@link SizeMarks}. */
+  /**
+   * volume, partition, holder → 1: it may have delegations. Also has the {@link SizeMarks} and
+   * {@link ClaimRecords}.
+   */
   HOLDER("mrc.holder"),
   /** volume, partition, number → see {@link Feed}. */
   FEED("mrc.feed"),

@@ -1,5 +1,6 @@
 package io.troupe.mrc.namespace;
 
+import io.troupe.actors.access.Restriction;
 import io.troupe.actors.delegation.Deferred;
 import io.troupe.actors.delegation.Taken;
 import io.troupe.actors.errors.Errno;
@@ -9,29 +10,22 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.ChangePipeline.Step;
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.LongPredicate;
-import java.util.stream.LongStream;
 
 /**
- * Carries out what a holder has answered by itself, each change at its own time. All is as it has
- * found it, unless it was given up meanwhile, or the MRC has lost its last second. Then what others
- * have done stays: a name that is taken gets an ending, and what they have moved or changed is left
- * alone.
+ * Replays one batch of a holder's backlog, each change once and with its own time. Nothing is
+ * merged: the batch is refused as a whole if the holder was evicted. If a change fails, for example
+ * its authorization, it is refused with all later ones, which may depend on it.
  */
 final class Taking {
   /** With a holder's number it names the record of how far its changes are taken. */
   private static final long OF_HOLDER = 0x6465666572726564L;
-
-  private static final int MAX_CONFLICTS = 16;
 
   /** The clock of a mount may differ by so much; what others do after giving it up comes later. */
   private static final Duration SLACK = Duration.ofMillis(100);
@@ -44,76 +38,83 @@ final class Taking {
   private final Removal removal;
   private final Feed feed;
   private final FileTime now;
-  private final LongPredicate isAlone;
-  private final List<String> conflicts = new ArrayList<>();
+  private final BacklogOwner owner;
   private boolean isRestricted;
-  private long number;
-  private long lastConflict;
 
-  /** What was deferred before takes nothing away any more: it may have been the only copy. */
-  private long lastDropMillis;
+  /** Why the remaining changes are refused. */
+  private Optional<String> refusal = Optional.empty();
 
-  /**
-   * @param isAlone whether the holder has held an inode alone all the time
-   */
+  /** A directory entry as the holder saw it. */
+  private record Binding(long directory, Name name, long inode) {}
+
   Taking(
       TreeChange tree,
       ChangePipeline pipeline,
       Removal removal,
       Feed feed,
       FileTime now,
-      LongPredicate isAlone) {
+      BacklogOwner owner) {
     this.tree = tree;
     this.pipeline = pipeline;
     this.removal = removal;
     this.feed = feed;
     this.now = now;
-    this.isAlone = isAlone;
+    this.owner = owner;
   }
 
-  /**
-   * Stops before a change that has to wait for a transaction, or for quota.
-   *
-   * @param each is told of those that are carried out now
-   */
-  Result<Taken> take(VolumeCommand.HandOver c, Consumer<Deferred> each) {
+  /** Stops before a change that has to wait for a transaction, or for quota. */
+  Result<Taken> take(VolumeCommand.HandOver c) {
     if (tree.head().isEmpty()) {
       return Result.failed(Errno.ESTALE, "the volume was removed");
     }
     OperationId progress = new OperationId(new UUID(c.holder(), OF_HOLDER), 0, 1);
-    OperationId trouble = new OperationId(progress.client(), 1, 1);
+    OperationId refused = new OperationId(progress.client(), 1, 1);
     long before = tree.outcome(progress).map(Outcome::number).orElse(0L);
-    tree.outcome(trouble)
-        .ifPresent(
-            noted -> {
-              lastConflict = noted.number();
-              lastDropMillis = noted.answer().orThrow().inode();
-            });
-    if (lastConflict >= c.first()) {
-      conflicts.add("an earlier attempt has met changes of others");
+    Optional<Outcome> lastRefusal = tree.outcome(refused);
+    long refusedUpTo = lastRefusal.map(Outcome::number).orElse(0L);
+    // Older MRCs stored a time in place of the first refused number.
+    long refusedFrom =
+        lastRefusal.map(o -> o.answer().orThrow().inode()).filter(n -> n <= refusedUpTo).orElse(0L);
+    if (refusedUpTo >= c.first()) {
+      refusal = Optional.of("an earlier attempt of this batch was refused");
     }
     isRestricted = c.restriction().isPresent();
-    if (isRestricted && c.first() <= before) {
-      // The gate has to check the inodes that the repeated part names: they exist by now.
-      return Result.ok(new Taken(before, conflicts, true));
+    long skipped = Math.max(c.first(), before + 1) - c.first();
+    // The gate has to check the inodes that a repeated part names: they exist by now.
+    if (skipped < 0 || skipped >= c.changes().size() || (isRestricted && skipped > 0)) {
+      return answer(before, refusedFrom);
     }
-    long upTo = before;
-    for (number = Math.max(c.first(), before + 1);
-        number - c.first() < c.changes().size();
-        number++) {
-      if (!take(c.changes().get((int) (number - c.first())), each)) {
-        break;
-      }
-      upTo = number;
+    List<Deferred> changes = c.changes().subList((int) skipped, c.changes().size());
+    refusal = refusal.or(() -> whyRefused(changes, c.restriction()));
+    boolean isRefusedWhole = refusal.isPresent();
+    long first = c.first() + skipped;
+    int taken = 0;
+    int applied = 0;
+    while (taken < changes.size() && take(changes.get(taken))) {
+      taken++;
+      applied += refusal.isEmpty() ? 1 : 0;
     }
     pipeline.flush();
-    if (upTo > before) {
-      note(progress, upTo, 0);
+    if (isRefusedWhole) {
+      var unused = tree.effects().takeLooks(); // a refusal need not wait for other holders
     }
-    if (lastConflict > before) {
-      note(trouble, lastConflict, lastDropMillis);
+    if (taken == 0) {
+      return answer(before, refusedFrom);
     }
-    return Result.ok(new Taken(upTo, conflicts, true));
+    long upTo = first + taken - 1;
+    note(progress, upTo, 0);
+    if (applied < taken) {
+      boolean continues = refusedFrom != 0 && refusedUpTo + 1 == first + applied;
+      refusedFrom = continues ? refusedFrom : first + applied;
+      note(refused, upTo, refusedFrom);
+      owner.evict();
+    }
+    return answer(upTo, refusedFrom);
+  }
+
+  private Result<Taken> answer(long upTo, long refusedFrom) {
+    return Result.ok(
+        new Taken(upTo, refusal.stream().toList(), true, refusal.isPresent() ? refusedFrom : 0));
   }
 
   /** Outcomes are forgotten by their time, and this one not before all backlogs are. */
@@ -127,16 +128,18 @@ final class Taking {
   }
 
   /** False if the batch has to stop before this change. */
-  private boolean take(Deferred change, Consumer<Deferred> each) {
+  private boolean take(Deferred change) {
     boolean isTaken =
         switch (change) {
-          case Deferred.Mutation c -> mutate(c, each);
+          case Deferred.Mutation c -> mutate(c);
+          case Deferred.Vouch _ when refusal.isPresent() -> true;
           case Deferred.Vouch c -> {
             // A refused voucher is no conflict: the size that is reported later counts anyway.
-            each.accept(c);
+            owner.applied(c);
             yield !mustWait(pipeline.vouch(c));
           }
-          case Deferred.ReturnVoucher c -> !mustWait(pipeline.returnVoucher(c));
+          case Deferred.ReturnVoucher c ->
+              !mustWait(pipeline.returnVoucher(c)) || refusal.isPresent();
         };
     tree.effects().announce(tree, change.at(), feed);
     return isTaken;
@@ -149,35 +152,48 @@ final class Taking {
             || (f.errno() == Errno.EAGAIN && tree.accounts().mayFindRoom()));
   }
 
-  private boolean mutate(Deferred.Mutation change, Consumer<Deferred> each) {
-    if (isRestricted && !isPlausible(change.at())) {
-      drop(change, pipeline.refuse(change, Errno.EINVAL, "its time is not plausible"));
-      return true;
-    }
+  private boolean mutate(Deferred.Mutation change) {
     if (change instanceof Deferred.Make c && !pipeline.mayUseNumber(c)) {
-      drop(c, pipeline.refuse(c, Errno.EEXIST, "inode " + c.inode() + " is not reserved"));
+      finish(c, pipeline.refuse(c, Errno.EEXIST, "inode " + c.inode() + " is not reserved"));
       return true;
     }
-    List<Long> newer = directoriesOf(change).filter(d -> isNewer(d, change)).boxed().toList();
-    Step step = resolve(change);
-    if (mustWait(step.result())) {
+    Step step = run(change);
+    if (refusal.isEmpty() && mustWait(step.result())) {
       return false;
     }
     if (change instanceof Deferred.Make c) {
       pipeline.useNumber(c);
-    }
-    if (step.result() instanceof Result.Failed<?>) {
-      drop(change, step);
-      if (change instanceof Deferred.Make c) {
+      if (step.result() instanceof Result.Failed<?>) {
         c.xlocs().ifPresent(xlocs -> removal.discardContent(c.inode(), xlocs));
       }
-    } else {
-      newer.forEach(
-          d -> tree.put(tree.inode(d).orElseThrow().touched(0, now))); // no time goes back
-      pipeline.audit(change, step);
-      each.accept(change);
     }
+    finish(change, step);
     return true;
+  }
+
+  private Step run(Deferred.Mutation change) {
+    if (refusal.isPresent()) {
+      return pipeline.refuse(change, Errno.EIO, "its backlog is refused");
+    }
+    if (isRestricted && !isPlausible(change.at())) {
+      return pipeline.refuse(change, Errno.EINVAL, "its time is not plausible");
+    }
+    for (Binding binding : bindings(change)) {
+      if (!holds(binding)) {
+        return pipeline.refuse(change, Errno.ESTALE, "the directory entry has changed");
+      }
+    }
+    return pipeline.run(change);
+  }
+
+  private void finish(Deferred.Mutation change, Step step) {
+    pipeline.audit(change, step);
+    if (!(step.result() instanceof Result.Failed<?> f)) {
+      owner.applied(change);
+    } else if (refusal.isEmpty()) {
+      refusal =
+          Optional.of((change.describe() + " failed: " + f.errno() + " " + f.detail()).strip());
+    }
   }
 
   private boolean isPlausible(FileTime at) {
@@ -187,132 +203,70 @@ final class Taking {
         && at.nanos() <= 999_999_999;
   }
 
-  private void drop(Deferred.Mutation change, Step step) {
-    Result.Failed<?> why = (Result.Failed<?>) step.result();
-    conflict(describe(change) + " is dropped: " + why.errno() + " " + why.detail());
-    pipeline.audit(change, step);
-    if (change instanceof Deferred.Make || change instanceof Deferred.Link) {
-      lastDropMillis = now.toInstant().toEpochMilli();
-    }
-  }
-
-  private static LongStream directoriesOf(Deferred.Mutation change) {
+  /** The existing entries that a change removes or moves. */
+  private static List<Binding> bindings(Deferred.Mutation change) {
     return switch (change) {
-      case Deferred.Make c -> LongStream.of(c.parent());
-      case Deferred.Link c -> LongStream.of(c.parent());
-      case Deferred.Unlink c -> LongStream.of(c.parent());
-      case Deferred.RemoveDirectory c -> LongStream.of(c.parent());
-      case Deferred.Rename c -> LongStream.of(c.parent(), c.newParent());
-      case Deferred.SetAttributes _, Deferred.ReportSize _ -> LongStream.empty();
+      case Deferred.Unlink c -> List.of(new Binding(c.parent(), c.name(), c.inode()));
+      case Deferred.RemoveDirectory c -> List.of(new Binding(c.parent(), c.name(), c.inode()));
+      case Deferred.Rename c when c.replaced() == 0 ->
+          List.of(new Binding(c.parent(), c.name(), c.inode()));
+      case Deferred.Rename c ->
+          List.of(
+              new Binding(c.parent(), c.name(), c.inode()),
+              new Binding(c.newParent(), c.newName(), c.replaced()));
+      case Deferred.Make _, Deferred.Link _, Deferred.SetAttributes _, Deferred.ReportSize _ ->
+          List.of();
     };
   }
 
-  /** Whether others have changed an inode since. */
-  private boolean isNewer(long inode, Deferred change) {
-    FileTime latest = FileTime.of(change.at().toInstant().plus(SLACK));
-    return !isAlone.test(inode)
-        && tree.inode(inode).filter(r -> r.attributes().ctime().compareTo(latest) > 0).isPresent();
+  private boolean holds(Binding b) {
+    tree.effects().lookedAt(b.directory());
+    return b.name().isValidEntry()
+        && tree.dentry(b.directory(), b.name()).filter(d -> d.inode() == b.inode()).isPresent();
   }
 
-  private boolean mayGo(long inode, Deferred change) {
-    return change.at().toInstant().toEpochMilli() > lastDropMillis && !isNewer(inode, change);
-  }
-
-  private void conflict(String what) {
-    lastConflict = number;
-    if (conflicts.size() < MAX_CONFLICTS) {
-      conflicts.add(what.strip());
+  /**
+   * Checks a batch before any of it is applied. A claim can be missing without an eviction, if an
+   * older MRC granted it or a crash lost its record. The inode's ctime then shows whether another
+   * client has changed it. Size reports commute with such changes.
+   */
+  private Optional<String> whyRefused(List<Deferred> changes, Optional<Restriction> restriction) {
+    if (owner.isEvicted()) {
+      return Optional.of("the mount was evicted: it did not flush in time, or a change failed");
     }
-  }
-
-  /** Adapts a change to what other clients have done since, and runs it. */
-  private Step resolve(Deferred.Mutation change) {
-    return switch (change) {
-      case Deferred.Make c -> named(c.parent(), c.name(), c.inode(), c::named);
-      case Deferred.Link c -> named(c.parent(), c.name(), c.inode(), c::named);
-      case Deferred.Unlink c -> remove(c, c.parent(), c.name(), c.inode(), c::named);
-      case Deferred.RemoveDirectory c -> remove(c, c.parent(), c.name(), c.inode(), c::named);
-      case Deferred.Rename c -> rename(c);
-      case Deferred.SetAttributes c -> isNewer(c.inode(), c) ? changedByOthers(c) : pipeline.run(c);
-      case Deferred.ReportSize c -> pipeline.run(c);
-    };
-  }
-
-  private Step remove(
-      Deferred.Mutation c,
-      long directory,
-      Name name,
-      long inode,
-      Function<Name, Deferred.Mutation> named) {
-    return nameOf(directory, name, inode)
-        .filter(found -> mayGo(inode, c))
-        .map(named)
-        .map(pipeline::run)
-        .orElseGet(() -> changedByOthers(c));
-  }
-
-  private Step rename(Deferred.Rename c) {
-    Optional<Name> name = nameOf(c.parent(), c.name(), c.inode());
-    if (name.isEmpty()) {
-      return changedByOthers(c);
+    // A restricted key must learn nothing about inodes that it cannot reach.
+    LongPredicate isVisible = i -> restriction.map(r -> r.reachable().contains(i)).orElse(true);
+    Set<Long> seen = new HashSet<>();
+    LongPredicate isUnclaimed = inode -> seen.add(inode) && !owner.hasClaim(inode);
+    for (Deferred change : changes) {
+      if (!(change instanceof Deferred.Mutation c) || c instanceof Deferred.ReportSize) {
+        continue;
+      }
+      boolean isOvertaken = false;
+      for (long inode : c.guardedBy()) {
+        isOvertaken |= isUnclaimed.test(inode) && isVisible.test(inode) && changedAfter(inode, c);
+      }
+      for (Binding b : bindings(c)) {
+        isOvertaken |=
+            isUnclaimed.test(b.inode())
+                && isVisible.test(b.directory())
+                && holds(b)
+                && changedAfter(b.inode(), c);
+      }
+      if (isOvertaken) {
+        return Optional.of(c.describe() + " conflicts with a later change by another client");
+      }
+      if (c instanceof Deferred.Make) {
+        seen.add(c.inode());
+      }
     }
-    boolean replaces =
-        leadsTo(c.newParent(), c.newName()) == c.replaced() && mayGo(c.replaced(), c);
-    return named(
-        c.newParent(),
-        c.newName(),
-        c.inode(),
-        newName -> c.named(name.get(), newName, replaces ? c.replaced() : 0));
+    return Optional.empty();
   }
 
-  /** The one that the inode was to get, or the one beside that. */
-  private Optional<Name> nameOf(long directory, Name name, long inode) {
-    return leadsTo(directory, name) == inode
-        ? Optional.of(name)
-        : Optional.of(beside(name, inode)).filter(other -> leadsTo(directory, other) == inode);
-  }
-
-  private long leadsTo(long directory, Name name) {
-    tree.effects().lookedAt(directory);
-    return name.isValidEntry() ? tree.dentry(directory, name).map(Dentry::inode).orElse(0L) : 0;
-  }
-
-  private Step changedByOthers(Deferred.Mutation change) {
-    return pipeline.refuse(change, Errno.ESTALE, "it is not as it was found");
-  }
-
-  /** Gives an inode a name, or the one {@linkplain #beside beside} that. */
-  private Step named(
-      long directory, Name name, long inode, Function<Name, Deferred.Mutation> give) {
-    Step given = pipeline.run(give.apply(name));
-    if (!(given.result() instanceof Result.Failed<?> f) || f.errno() != Errno.EEXIST) {
-      return given;
-    }
-    Name other = beside(name, inode);
-    Step kept = pipeline.run(give.apply(other));
-    if (kept.result() instanceof Result.Ok<?>) {
-      conflict(name + " in directory " + directory + " was taken: it is called " + other);
-    }
-    return kept;
-  }
-
-  private static Name beside(Name name, long inode) {
-    byte[] ending = (".conflict-" + inode).getBytes(StandardCharsets.US_ASCII);
-    int kept = Math.min(name.length(), Name.MAX_BYTES - ending.length);
-    return Name.of(
-        ByteBuffer.allocate(kept + ending.length).put(name.bytes(), 0, kept).put(ending).array());
-  }
-
-  private static String describe(Deferred.Mutation change) {
-    return switch (change) {
-      case Deferred.Make c -> "the new " + c.name() + " in directory " + c.parent();
-      case Deferred.Link c -> "the link " + c.name() + " in directory " + c.parent();
-      case Deferred.Unlink c -> "the removal of " + c.name() + " in directory " + c.parent();
-      case Deferred.RemoveDirectory c ->
-          "the removal of " + c.name() + " in directory " + c.parent();
-      case Deferred.Rename c -> "the move of " + c.name() + " in directory " + c.parent();
-      case Deferred.SetAttributes c -> "a change of inode " + c.inode();
-      case Deferred.ReportSize c -> "the size of inode " + c.inode();
-    };
+  private boolean changedAfter(long inode, Deferred change) {
+    return tree.inode(inode)
+        .map(r -> FileTime.of(r.attributes().ctime().toInstant().minus(SLACK)))
+        .filter(ctime -> ctime.compareTo(change.at()) > 0)
+        .isPresent();
   }
 }

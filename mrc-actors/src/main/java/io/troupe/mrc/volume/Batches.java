@@ -341,6 +341,9 @@ final class Batches {
       if (spoilt) {
         continue;
       }
+      if (!grants.claims().isSaved()) {
+        saveClaims(change, batchAnswers);
+      }
       for (long inode : change.unlinked()) {
         batchAnswers.add(() -> openers.unlinked(inode));
       }
@@ -361,6 +364,10 @@ final class Batches {
       openers.goWithBatch(discarded.stream().map(Tree.Garbage::inode).collect(Collectors.toSet()));
       port.commit(lag.event(tenure.logEpoch(), changesOf(overlay), reclaims, sync));
     }
+  }
+
+  private void saveClaims(NamespaceChange change, List<Runnable> batchAnswers) {
+    guarded(() -> batchAnswers.addFirst(grants.claims().save(change::recordClaims)));
   }
 
   /** Who held alone what it rests on has handed over, or room was looked for. */

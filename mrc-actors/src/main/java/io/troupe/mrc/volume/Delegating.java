@@ -13,9 +13,12 @@ import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.mrc.delegation.Claims;
 import io.troupe.mrc.delegation.Grants;
 import io.troupe.mrc.delegation.Rule;
 import io.troupe.mrc.namespace.Namespace;
+import java.time.Clock;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -23,17 +26,23 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.typed.ActorRef;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * What a Volume does about delegations: carries out what {@link Grants} says, keeps the records
  * that name holders, and tells which subjects a read shows.
  */
 final class Delegating implements Grants.Port {
+  private static final Logger LOG = LoggerFactory.getLogger(Delegating.class);
+
   private final PartitionId partition;
   private final Namespace namespace;
   private final Surroundings around;
   private final Consumer<QueuedChange<?>> changes;
   private final Grants grants;
+  private final Claims claims;
+  private final Clock clock;
   private final SizeRecovery sizes;
   private final Supplier<OptionalLong> underWay;
   private OptionalLong atLastTick = OptionalLong.empty();
@@ -48,13 +57,17 @@ final class Delegating implements Grants.Port {
       TouchedFiles touched,
       Consumer<Runnable> guarded,
       Incarnation incarnation,
+      Duration claimTimeout,
+      Clock clock,
       Set<Rule> rules) {
     this.partition = partition;
     this.namespace = namespace;
     this.around = around;
     this.changes = changes;
     this.underWay = underWay;
-    this.grants = new Grants(this, incarnation.number(), rules);
+    this.clock = clock;
+    this.claims = new Claims(claimTimeout, rules, this::timedOut);
+    this.grants = new Grants(this, claims, incarnation.number(), rules);
     this.sizes = new SizeRecovery(namespace, grants, around, touched, changes, guarded);
   }
 
@@ -69,13 +82,30 @@ final class Delegating implements Grants.Port {
   /** When the records count for the first time, before anything is answered. */
   void begin() {
     grants.begin(namespace.holders());
+    claims.load(namespace.claims());
     sizes.begin();
     tickLater();
   }
 
-  private void tickLater() {
-    if (!ticks && !grants.isIdle()) {
+  private void timedOut(long holder) {
+    LOG.warn(
+        "partition={} holder={} event=mount-evicted cause=\"{}\"",
+        partition,
+        Long.toHexString(holder),
+        "it did not flush within troupe.mrc.claim-timeout, and another client needs its files");
+  }
+
+  /** Starts a batch if the claims have changed. Every batch carries their records along. */
+  void saveClaims() {
+    if (!claims.isSaved()) {
+      changes.accept(QueuedChange.reclaiming(n -> Result.ok(Done.DONE), result -> {}));
+    }
+  }
+
+  void tickLater() {
+    if (!ticks && !(grants.isIdle() && claims.isSaved())) {
       ticks = true;
+      long setMillis = clock.millis();
       around.later(
           Grants.TICK,
           () -> {
@@ -84,7 +114,8 @@ final class Delegating implements Grants.Port {
             OptionalLong now = underWay.get();
             // While the disk stands still a holder cannot hand back, and is not to be given up.
             if (now.isEmpty() || !now.equals(atLastTick)) {
-              grants.tick();
+              grants.tick(clock.millis() - setMillis);
+              saveClaims();
             }
             atLastTick = now;
           });

@@ -12,6 +12,7 @@ import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.delegation.Author;
 import io.troupe.mrc.delegation.Grants;
+import io.troupe.mrc.namespace.BacklogOwner;
 import io.troupe.mrc.namespace.Namespace;
 import io.troupe.mrc.namespace.NamespaceChange;
 import io.troupe.mrc.placement.DirectoryPlacement;
@@ -30,6 +31,7 @@ final class HandOvers {
 
   private final Namespace namespace;
   private final DirectoryPlacement directories;
+  private final Delegating delegating;
   private final Grants grants;
   private final Opens opens;
   private final TouchedFiles touched;
@@ -41,7 +43,7 @@ final class HandOvers {
   HandOvers(
       Namespace namespace,
       DirectoryPlacement directories,
-      Grants grants,
+      Delegating delegating,
       Opens opens,
       TouchedFiles touched,
       Consumer<QueuedChange<?>> changes,
@@ -51,7 +53,8 @@ final class HandOvers {
     this.quotas = quotas;
     this.namespace = namespace;
     this.directories = directories;
-    this.grants = grants;
+    this.delegating = delegating;
+    this.grants = delegating.grants();
     this.opens = opens;
     this.touched = touched;
     this.changes = changes;
@@ -74,6 +77,7 @@ final class HandOvers {
             .map(inode -> namespace.attributes(inode).orThrow())
             .toList();
     c.replyTo().tell(Result.ok(new Claimed(given, FileTime.of(clock.instant()))));
+    delegating.saveClaims(); // the holder does not wait for this commit
   }
 
   void reserve(VolumeCommand.Reserve c) {
@@ -100,16 +104,12 @@ final class HandOvers {
       VolumeCommand.HandOver c, Optional<Attempt> attempt, Optional<String> auditedClient) {
     Set<Long> made = new HashSet<>();
     Set<Long> vouched = new HashSet<>();
+    grants.claims().heardFrom(c.holder());
     return QueuedChange.<Taken>reclaimingAndOpening(
             n -> {
               made.clear(); // a batch may be begun anew
               opens.areAboutToBe(c.opens());
-              Result<Taken> taken =
-                  n.take(
-                      c,
-                      inode -> made.contains(inode) || grants.isAlone(c.holder(), inode),
-                      auditedClient,
-                      change -> note(change, made, vouched));
+              Result<Taken> taken = n.take(c, new Sender(c.holder(), made, vouched), auditedClient);
               vouched.removeIf(inode -> !n.vouchers().exist(inode));
               return taken;
             },
@@ -124,19 +124,53 @@ final class HandOvers {
                           ? Result.failed(
                               Errno.EAGAIN,
                               f.detail()) // its holder has nothing else to do with them
-                          : result.map(t -> new Taken(t.upTo(), t.conflicts(), areWelcome())));
+                          : result.map(
+                              t ->
+                                  new Taken(
+                                      t.upTo(), t.conflicts(), areWelcome(), t.refusedFrom())));
             })
         .by(new Author(c.holder(), Author.Waits.FOR_NONE))
         .leaving(taken -> List.copyOf(made));
   }
 
-  private void note(Deferred change, Set<Long> made, Set<Long> vouched) {
-    if (change instanceof Deferred.Make c) {
-      made.add(c.inode());
-    } else if (change instanceof Deferred.Vouch c) {
-      vouched.add(c.writer().inode());
-    } else if (change instanceof Deferred.SetAttributes c && c.change().mtime().isPresent()) {
-      touched.add(c.inode(), c.at());
+  /** The holder of one batch, and the inodes that the batch has created and vouched for. */
+  private final class Sender implements BacklogOwner {
+    private final long holder;
+    private final Set<Long> made;
+    private final Set<Long> vouched;
+
+    Sender(long holder, Set<Long> made, Set<Long> vouched) {
+      this.holder = holder;
+      this.made = made;
+      this.vouched = vouched;
+    }
+
+    @Override
+    public boolean isEvicted() {
+      return grants.claims().refuses(holder);
+    }
+
+    @Override
+    public boolean hasClaim(long inode) {
+      return grants.claims().has(holder, inode) || grants.isAlone(holder, inode);
+    }
+
+    @Override
+    public void evict() {
+      grants.claims().evict(holder);
+      delegating.tickLater();
+    }
+
+    @Override
+    public void applied(Deferred change) {
+      if (change instanceof Deferred.Make c) {
+        made.add(c.inode());
+        grants.claims().created(holder, c.inode());
+      } else if (change instanceof Deferred.Vouch c) {
+        vouched.add(c.writer().inode());
+      } else if (change instanceof Deferred.SetAttributes c && c.change().mtime().isPresent()) {
+        touched.add(c.inode(), c.at());
+      }
     }
   }
 }

@@ -141,6 +141,8 @@ final class ServedPartition {
             touched,
             this::unasked,
             incarnation,
+            settings.claimTimeout(),
+            clock,
             rules);
     this.sizes = delegating.sizes();
     this.changes = new ChangeRules(opens, neighbours, touched, sizes);
@@ -153,7 +155,7 @@ final class ServedPartition {
         new HandOvers(
             namespace,
             directories,
-            delegating.grants(),
+            delegating,
             opens,
             touched,
             this::change,
@@ -188,6 +190,9 @@ final class ServedPartition {
     oversight.audit(policy.features().contains(VolumeFeature.AUDIT));
     if (protocol >= Protocol.GRANTS) {
       batches.noteParents();
+    }
+    if (protocol >= Protocol.RESILIENCE) {
+      grants().claims().startRecording();
     }
   }
 

@@ -3,6 +3,8 @@ package io.troupe.mrc.volume;
 import com.typesafe.config.Config;
 import io.troupe.actors.volume.MetadataDurability;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
 
 /**
  * Of the MRC's entities.
@@ -14,6 +16,7 @@ import java.time.Duration;
  * @param reapInterval how often deletions that failed are tried again
  * @param durability of volumes that have none of their own
  * @param reopenGrace how long after its begin a Volume takes every file for one that may be open
+ * @param claimTimeout how long requests wait for the buffered changes of a silent mount
  */
 public record VolumeSettings(
     int maxBatch,
@@ -26,7 +29,13 @@ public record VolumeSettings(
     int maxActiveVolumes,
     int maxActiveFiles,
     MetadataDurability durability,
-    Duration reopenGrace) {
+    Duration reopenGrace,
+    Duration claimTimeout) {
+  private static final Duration CLAIM_TIMEOUT = Duration.ofSeconds(30);
+
+  /** The term of a delegation. */
+  private static final Duration MIN_CLAIM_TIMEOUT = Duration.ofSeconds(3);
+
   private static final Duration GRACE = Duration.ofSeconds(15);
 
   /** Space is not given back before. */
@@ -55,7 +64,8 @@ public record VolumeSettings(
         maxActiveVolumes,
         maxActiveFiles,
         durability,
-        GRACE);
+        GRACE,
+        CLAIM_TIMEOUT);
   }
 
   /** Where each change is on the disk before it is acknowledged. */
@@ -114,6 +124,28 @@ public record VolumeSettings(
         c.getInt("max-active-volumes"),
         c.getInt("max-active-files"),
         MetadataDurability.of(c),
-        grace);
+        grace,
+        claimTimeout(troupe));
+  }
+
+  /** A waiting call needs time left for a failover and for its own work. */
+  private static Duration claimTimeout(Config troupe) {
+    Duration wanted = troupe.getDuration("mrc.claim-timeout");
+    Duration most =
+        Collections.max(
+            List.of(
+                MIN_CLAIM_TIMEOUT,
+                troupe.getDuration("gateway.metadata-timeout").multipliedBy(3).dividedBy(4)));
+    if (wanted.equals(CLAIM_TIMEOUT)) { // older configurations may have a short metadata-timeout
+      return Collections.min(List.of(wanted, most));
+    }
+    if (wanted.compareTo(MIN_CLAIM_TIMEOUT) < 0 || wanted.compareTo(most) > 0) {
+      throw new IllegalArgumentException(
+          "troupe.mrc.claim-timeout must be %d ms to %d ms"
+                  .formatted(MIN_CLAIM_TIMEOUT.toMillis(), most.toMillis())
+              + " (3/4 of troupe.gateway.metadata-timeout), not %d ms"
+                  .formatted(wanted.toMillis()));
+    }
+    return wanted;
   }
 }

@@ -69,7 +69,7 @@ final class ChangePipelineTest {
     VolumeCommand.HandOver batch =
         new VolumeCommand.HandOver(
             HOLDER, number, List.of(changes), List.of(), nobody(), nobody(), restriction);
-    Taken taken = volume.done(n -> n.take(batch, inode -> true, Optional.of("pc"), change -> {}));
+    Taken taken = volume.done(n -> n.take(batch, new FixedOwner(true), Optional.of("pc")));
     next = taken.upTo() + 1;
     return taken;
   }
@@ -81,6 +81,11 @@ final class ChangePipelineTest {
   /** Returns the conflicts. */
   private List<String> restricted(Deferred... changes) {
     return handOver(next, reaching(ROOT, shared), changes).conflicts();
+  }
+
+  /** Sends a batch for each change, since a failure refuses the rest of its batch. */
+  private List<String> oneByOne(Deferred... changes) {
+    return Stream.of(changes).flatMap(change -> restricted(change).stream()).toList();
   }
 
   private Deferred.Make make(long parent, Name name, long inode, int mode) {
@@ -170,15 +175,15 @@ final class ChangePipelineTest {
 
   @Test
   void eachChangeIsAuthorizedAgainstTheChangesBeforeIt() {
+    assertThat(restricted(make(ROOT, A, first, FILE))).hasSize(1);
     List<String> conflicts =
         restricted(
-            make(ROOT, A, first, FILE),
             make(shared, A, first + 1, FILE),
             unlink(shared, A, first + 1, 1002),
             new Deferred.SetAttributes(
                 volume.now(), first + 1, AttributeChange.NONE.withUid(1002), OptionalInt.of(1001)));
 
-    assertThat(conflicts).hasSize(3);
+    assertThat(conflicts).hasSize(1);
     assertThat(log())
         .extracting(AuditEntry::errno)
         .containsExactly(Errno.EACCES.code(), 0, Errno.EPERM.code(), Errno.EPERM.code());
@@ -191,7 +196,7 @@ final class ChangePipelineTest {
     long hidden = volume.done(n -> n.makeDirectory(ROOT, B, 0777, Caller.ROOT)).inode();
     Deferred[] batch = {make(shared, A, hidden, DIRECTORY), make(hidden, A, first, FILE)};
 
-    assertThat(restricted(batch)).hasSize(2);
+    assertThat(restricted(batch)).hasSize(1);
     Taken repeated = handOver(2, reaching(shared), batch[0], make(hidden, A, first + 1, FILE));
 
     assertThat(repeated.upTo()).isEqualTo(2);
@@ -202,7 +207,7 @@ final class ChangePipelineTest {
   void aRefusalDoesNotRevealWhetherANameExists() {
     long file = volume.file("a");
 
-    assertThat(restricted(unlink(ROOT, A, file, 1001), unlink(ROOT, B, file, 1001)))
+    assertThat(oneByOne(unlink(ROOT, A, file, 1001), unlink(ROOT, B, file, 1001)))
         .hasSize(2)
         .allMatch(why -> why.contains("EACCES"));
   }
@@ -217,7 +222,7 @@ final class ChangePipelineTest {
         new Deferred.RemoveDirectory(volume.now(), shared, B, first, OptionalInt.of(1001)));
 
     List<String> conflicts =
-        restricted(
+        oneByOne(
             make(shared, A, first, FILE),
             make(shared, A, ofOthers, FILE),
             make(shared, A, ofOtherKey, FILE),
@@ -257,7 +262,7 @@ final class ChangePipelineTest {
   @Test
   void malformedChangesAreDropped() {
     List<String> conflicts =
-        restricted(
+        oneByOne(
             make(shared, A, first, 0644),
             make(shared, Name.NONE, first + 1, FILE),
             make(shared, A, first + 2, FileType.SYMLINK.bits()),

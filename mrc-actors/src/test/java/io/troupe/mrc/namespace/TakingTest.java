@@ -16,7 +16,6 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.mrc.placement.DirectoryPlacement;
@@ -46,6 +45,7 @@ final class TakingTest {
   private final MapRecords records = new MapRecords();
   private final Namespace namespace = new Namespace(PARTITION, records);
   private final ActorTestKit kit = ActorTestKit.create();
+  private final BacklogOwner owner = new FixedOwner(false);
   private long reserved;
 
   @BeforeEach
@@ -96,7 +96,7 @@ final class TakingTest {
             List.of(),
             kit.system().ignoreRef(),
             kit.system().ignoreRef());
-    return at(130, n -> n.take(command, inode -> false, Optional.empty(), change -> {}));
+    return at(130, n -> n.take(command, owner, Optional.empty()));
   }
 
   private Deferred make(long parent, Name name) {
@@ -131,37 +131,51 @@ final class TakingTest {
   }
 
   @Test
-  void aNameThatIsTakenGetsAnEndingAndARepeatHearsOfIt() {
+  void theBatchOfAnEvictedHolderIsRefusedAndItsDataReclaimed() {
+    long file = create(100, B);
+    Deferred[] batch = {make(ROOT, A), new Deferred.Unlink(ANSWERED, ROOT, B, file)};
+    owner.evict();
+
+    assertThat(handOver(1, batch).refusedFrom()).isEqualTo(1);
+
+    assertThat(handOver(1, batch).refusedFrom()).as("repeated").isEqualTo(1);
+    assertThat(names()).isEqualTo(Map.of("b", file));
+    assertThat(namespace.garbage(0, 10)).extracting(Tree.Garbage::inode).containsExactly(reserved);
+  }
+
+  @Test
+  void aNameThatIsTakenIsRefused() {
     long others = create(120, A);
 
-    assertThat(handOver(1, make(ROOT, A)).conflicts())
-        .singleElement()
-        .asString()
-        .contains("a.conflict-" + reserved);
+    assertThat(handOver(1, make(ROOT, A)).conflicts()).hasSize(1);
 
-    assertThat(names()).isEqualTo(Map.of("a", others, "a.conflict-" + reserved, reserved));
-    assertThat(namespace.attributes(ROOT).orThrow().mtime().seconds()).isGreaterThan(120);
-    assertThat(handOver(1, make(ROOT, A)).conflicts()).isNotEmpty();
-    assertThat(handOver(2, new Deferred.Unlink(ANSWERED, ROOT, A, reserved)).conflicts()).isEmpty();
     assertThat(names()).isEqualTo(Map.of("a", others));
   }
 
   @Test
-  void whatOthersHaveWrittenToSinceIsNeitherRemovedNorReplacedNorChanged() {
+  void anUnclaimedFileThatOthersHaveWrittenRefusesTheWholeBatch() {
     long file = create(100, A);
     write(120, file);
 
     Taken taken =
-        handOver(
-            1,
-            new Deferred.SetAttributes(ANSWERED, file, AttributeChange.NONE.withMode(0)),
-            make(ROOT, B),
-            new Deferred.Rename(ANSWERED, ROOT, B, reserved, ROOT, A, file),
-            new Deferred.Unlink(ANSWERED, ROOT, A, file));
+        handOver(1, make(ROOT, B), new Deferred.Rename(ANSWERED, ROOT, B, reserved, ROOT, A, file));
 
-    assertThat(taken.conflicts()).hasSize(3);
-    assertThat(names()).isEqualTo(Map.of("a", file, "a.conflict-" + reserved, reserved));
-    assertThat(namespace.attributes(file).orThrow().mode() & 0777).isEqualTo(0644);
+    assertThat(taken.refusedFrom()).isEqualTo(1);
+    assertThat(names()).isEqualTo(Map.of("a", file));
+  }
+
+  @Test
+  void aChangeThatFailsIsRefusedWithAllLaterOnes() {
+    Deferred[] batch = {
+      make(ROOT, A),
+      new Deferred.Link(ANSWERED, reserved + 1, B, reserved),
+      new Deferred.Unlink(ANSWERED, ROOT, A, reserved)
+    };
+
+    assertThat(handOver(1, batch).refusedFrom()).isEqualTo(2);
+
+    assertThat(handOver(1, batch).refusedFrom()).as("repeated").isEqualTo(2);
+    assertThat(names()).isEqualTo(Map.of("a", reserved));
   }
 
   @Test
@@ -190,7 +204,7 @@ final class TakingTest {
             new Deferred.RemoveDirectory(ANSWERED, ROOT, B, filled, OptionalInt.empty()));
 
     assertThat(taken.conflicts()).hasSize(1);
-    assertThat(names()).isEqualTo(Map.of("b", filled));
+    assertThat(names()).isEqualTo(Map.of("a", empty, "b", filled));
   }
 
   @Test

@@ -9,6 +9,7 @@ import io.troupe.actors.quota.Lent;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.lsm.pekko.RecordChange;
+import io.troupe.mrc.delegation.Claims;
 import io.troupe.mrc.delegation.Grants;
 import io.troupe.mrc.delegation.Rule;
 import io.troupe.mrc.namespace.Lack;
@@ -84,6 +85,7 @@ final class SimBatches {
                     throw new AssertionError("nobody has a term");
                   }
                 },
+                new Claims(SETTINGS.claimTimeout(), EnumSet.allOf(Rule.class), holder -> {}),
                 0,
                 EnumSet.allOf(Rule.class)),
             new Batches.Lender() {

@@ -16,13 +16,22 @@ final class VolumeSettingsTest {
             durability = always, sync-interval = 1s
             max-batch = 256, max-pending = 100, max-opens = 100, reap-at-once = 64
             reap-interval = 10s, lease-duration = 3s, request-timeout = 5s
-            max-active-volumes = 10, max-active-files = 10, reopen-grace = 15s
+            max-active-volumes = 10, max-active-files = 10, reopen-grace = 15s, claim-timeout = 30s
           }
-          gateway { report-interval = 1s, metadata-attempt = 2s }
+          gateway { metadata-timeout = 60s, report-interval = 1s, metadata-attempt = 2s }
           """);
 
   private static VolumeSettings with(String more) {
     return VolumeSettings.of(ConfigFactory.parseString(more).withFallback(TROUPE));
+  }
+
+  @Test
+  void claimsTimeOutBeforeTheCallsThatWaitForThem() {
+    assertThat(with("mrc.claim-timeout = 45s").claimTimeout()).hasSeconds(45);
+    assertThat(with("gateway.metadata-timeout = 8s").claimTimeout()).hasSeconds(6);
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> with("mrc.claim-timeout = 46s"))
+        .withMessageContaining("troupe.mrc.claim-timeout must be 3000 ms to 45000 ms");
   }
 
   @Test

@@ -192,7 +192,7 @@ final class CoherentMountsTest {
   @Test
   void aMountThatStandsStillIsNotWaitedForAndShowsNoPastWhenItGoesOn() throws IOException {
     List<Path> in = directory("frozen");
-    Files.writeString(in.get(3).resolve("f"), "before");
+    Files.writeString(in.get(2).resolve("f"), "before");
     assertThat(in.get(3).resolve("f")).hasContent("before");
     TroupeProcess frozen = volume.orElseThrow().process(mounts.get(3));
 

@@ -249,6 +249,12 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
   }
 
   @Override
+  public void evicted(long holder) {
+    events.trace("the MRC evicts holder", holder);
+    mounts.stream().filter(mount -> mount.isHolder(holder)).forEach(promises::evicted);
+  }
+
+  @Override
   public void sessionExpired() {
     promises.opensExpired();
   }

@@ -75,7 +75,10 @@ final class ClusterSimTest {
     "DEADLINE_WITHIN_TERM, SILENT_WRITERS, 1",
     "VERIFY_AFTER_LOST_TERM, SILENT_WRITERS, 1",
     "RECOVER_JOURNAL, NEW_FILES, 1",
-    "WAIT_FOR_SIZE_RECOVERY, DYING_LOGGERS, 1"
+    "WAIT_FOR_SIZE_RECOVERY, DYING_LOGGERS, 1",
+    "WAIT_FOR_CLAIMS, SILENT_CLAIMANTS, 1",
+    "RECORD_CLAIMS, SILENT_CLAIMANTS, 96",
+    "REFUSE_EVICTED, SILENT_CLAIMANTS, 202"
   })
   void detectsADisabledRule(String rule, Focus focus, int firstSeed) throws IOException {
     SafetyRules rules = new SafetyRules(rule);

@@ -29,10 +29,14 @@ enum Focus {
   CACHED_ATTRIBUTES,
   CONTENDED_NAMES,
   NEW_FILES,
-  DYING_LOGGERS;
+  DYING_LOGGERS,
+  SILENT_CLAIMANTS;
 
-  /** Half of the seeds have no focus. */
-  private static final int PERIOD = 2 * (values().length - 1);
+  /**
+   * About half of the seeds have no focus. Fixed, so that a new focus leaves the others their
+   * seeds.
+   */
+  private static final int PERIOD = 16;
 
   static Focus of(long seed) {
     int index = Math.floorMod(seed, PERIOD);
@@ -56,6 +60,9 @@ enum Focus {
           s.focusedOn(OWNER, List.of(CUT_OFF_MOUNT, STALL_KERNEL, KILL_MRC), false);
       case CONTENDED_NAMES -> s.focusedOn(NAMES, List.of(KILL_MRC, STALL_KERNEL), false);
       case NEW_FILES -> s.focusedOn(SMALL_FILES, List.of(KILL_MOUNT, OSD_LOSES_POWER), false);
+      case SILENT_CLAIMANTS ->
+          s.focusedOn(
+              SMALL_FILES, List.of(CUT_OFF_MOUNT, PAUSE_MOUNT, KILL_MOUNT, KILL_MRC), false);
       case DYING_LOGGERS ->
           s.focusedOn(
               LOGS,

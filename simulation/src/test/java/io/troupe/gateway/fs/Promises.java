@@ -126,8 +126,14 @@ final class Promises {
     all().forEach(Ledger::rolledBack);
   }
 
-  /** The MRC no longer waits for the mount: others may miss its changes, or overtake them. */
+  /** The mount's term has expired: others may miss its writes, but not its metadata changes. */
   void givenUp(SimMount mount) {
+    mayLoseOpens = true;
+    contents.values().forEach(ledger -> ledger.lostBy(mount.number));
+  }
+
+  /** The mount has lost its claims, and with them its backlog. */
+  void evicted(SimMount mount) {
     mayLoseOpens = true;
     if (mount.hasBacklog()) {
       names.freeze();
@@ -136,7 +142,7 @@ final class Promises {
   }
 
   void machineDied(SimMount mount) {
-    givenUp(mount);
+    evicted(mount);
     all().forEach(ledger -> ledger.orphan(mount.number, c -> true));
   }
 

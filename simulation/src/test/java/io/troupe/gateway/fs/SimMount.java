@@ -26,6 +26,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -394,6 +395,13 @@ final class SimMount implements OuterCache {
     server = next;
     successor = null;
     List.copyOf(requests).forEach(Request::send);
+  }
+
+  /** The process dies with its mount, and a new mount finds its backlog. */
+  void mountAgain() {
+    server.die();
+    server = new Client();
+    var unused = server.succession().backlogs().recover(shelf, OptionalLong.empty());
   }
 
   /** The machine dies with its programs. It is mounted again within that time. */

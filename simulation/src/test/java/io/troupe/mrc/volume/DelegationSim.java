@@ -40,7 +40,8 @@ import org.jspecify.annotations.Nullable;
  * mounts are cut off and MRCs take over. What their gateways answer has to be linearizable; no
  * kernel may show an owner from before a change that has returned; and nobody may miss a write that
  * has, unless its mount was given up. In half of the seeds mounts defer changes, and one of them is
- * busier than the others; who is given up with a backlog has answered what nobody can promise.
+ * busier than the others; the answers stay linearizable unless a mount is evicted with a backlog
+ * (see {@link RefusalCheck}).
  */
 final class DelegationSim implements SimMrc.Cluster {
   private static final long ROOT = FileId.ROOT_INODE;
@@ -108,13 +109,17 @@ final class DelegationSim implements SimMrc.Cluster {
   @Override
   public void givenUp(long holder) {
     givenUp.add(holder);
+  }
+
+  @Override
+  public void evicted(long holder) {
     isLate |= !mounts.get((int) holder - 1).behind().isEmpty();
   }
 
   /**
    * What has happened.
    *
-   * @param isLate a mount was given up with a backlog
+   * @param isLate a mount was evicted with a backlog
    */
   record Counts(int answeredByMounts, int deferred, boolean isLate) {}
 
@@ -126,6 +131,9 @@ final class DelegationSim implements SimMrc.Cluster {
       next(mount, each);
     }
     events.within(3_000, this::fault);
+    if (defers && events.seed % 4 == 0) {
+      events.after(Duration.ofSeconds(1), this::cutOffWithBacklog);
+    }
     events.runUntil(() -> programs == 0, Duration.ofMinutes(10));
     events.runUntil(
         () -> mounts.stream().allMatch(m -> m.behind().isEmpty()), Duration.ofMinutes(20));
@@ -152,6 +160,21 @@ final class DelegationSim implements SimMrc.Cluster {
           }
         }
       }
+    }
+  }
+
+  /** Random faults rarely meet a backlog, which exists for a fraction of a second. */
+  private void cutOffWithBacklog() {
+    DelegatedMount busy = mounts.getFirst();
+    if (busy.behind().isEmpty()) {
+      events.after(Duration.ofMillis(100), this::cutOffWithBacklog);
+      return;
+    }
+    busy.link.cutUntil(
+        events.nanos() + Duration.ofMillis(events.random.nextInt(3_000, 8_000)).toNanos());
+    if (events.oneIn(2)) {
+      mrc.kill();
+      mrc.start();
     }
   }
 

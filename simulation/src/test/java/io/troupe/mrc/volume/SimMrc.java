@@ -19,9 +19,12 @@ import io.troupe.actors.replica.SyncedEnd;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.pekko.RecordChange;
+import io.troupe.mrc.delegation.Claims;
+import io.troupe.mrc.delegation.Grants;
 import io.troupe.mrc.delegation.Rule;
 import io.troupe.mrc.file.SimFiles;
 import io.troupe.mrc.namespace.MapRecords;
@@ -37,6 +40,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
@@ -58,18 +62,6 @@ public final class SimMrc {
   /** How long the failure detector takes to notice a dead client process. */
   private static final Duration SESSION_TIMEOUT = Duration.ofSeconds(10);
 
-  private static final VolumeSettings SETTINGS =
-      new VolumeSettings(
-          256,
-          10_000,
-          1_000,
-          2,
-          Duration.ofSeconds(10),
-          Duration.ofSeconds(3),
-          Duration.ofSeconds(5),
-          10,
-          10);
-
   /** The rest of the simulation: the network to the OSDs, and the checks that watch the MRC. */
   public interface Cluster {
     /** The message and its reply may be lost. */
@@ -82,6 +74,9 @@ public final class SimMrc {
 
     /** The MRC has stopped waiting for a holder of delegations. */
     default void givenUp(long holder) {}
+
+    /** The MRC has stopped waiting for the buffered changes of a holder, too. */
+    default void evicted(long holder) {}
 
     /** The MRC has dropped the opens of a session that timed out. */
     default void sessionExpired() {}
@@ -102,6 +97,12 @@ public final class SimMrc {
   private final List<List<RecordChange>> log = new ArrayList<>();
   private final Set<ActorRef<SessionEvent>> deadSessions = new HashSet<>();
   final Namespace namespace = new Namespace(PARTITION, records);
+  private final RefusalCheck refusals;
+  private final Set<Long> holders = new LinkedHashSet<>();
+
+  /** Between a term and the longest outage of a mount, so that some wait and some are evicted. */
+  private VolumeSettings settings = settings(Duration.ofMillis(4_500));
+
   private int syncedBatches;
   private boolean hasServed;
   private @Nullable Server server;
@@ -118,7 +119,29 @@ public final class SimMrc {
     this.placement = placement;
     this.rules = rules;
     this.cluster = cluster;
+    this.refusals = new RefusalCheck(events);
     var unused = prepare(n -> n.initialize(policy));
+  }
+
+  private static VolumeSettings settings(Duration claimTimeout) {
+    return new VolumeSettings(
+        256,
+        10_000,
+        1_000,
+        2,
+        Duration.ofSeconds(10),
+        Duration.ofSeconds(3),
+        Duration.ofSeconds(5),
+        10,
+        10,
+        MetadataDurability.ALWAYS,
+        Duration.ofSeconds(15),
+        claimTimeout);
+  }
+
+  /** Applies from the next start on. */
+  public void setClaimTimeout(Duration timeout) {
+    settings = settings(timeout);
   }
 
   /** Changes the volume durably before the first start. */
@@ -175,7 +198,10 @@ public final class SimMrc {
 
   public void ask(VolumeCommand.Asked command) {
     if (server != null) {
-      server.served.ask(command);
+      if (command instanceof VolumeCommand.RenewTerm c) {
+        holders.add(c.holder());
+      }
+      server.served.ask(refusals.watch(command));
     }
   }
 
@@ -207,6 +233,9 @@ public final class SimMrc {
 
   /** Kills the process. The batch that it was committing may have reached the log. */
   public void kill() {
+    if (server != null && !server.served.grants().claims().isSaved()) {
+      refusals.recordsLost();
+    }
     if (server != null && events.oneIn(2)) {
       server.write(false);
     }
@@ -222,6 +251,9 @@ public final class SimMrc {
     log.subList(syncedBatches, written).clear();
     Arrays.stream(Table.values()).forEach(table -> records.table(table).clear());
     log.forEach(records::commit);
+    if (syncedBatches < written) {
+      refusals.recordsLost();
+    }
     return syncedBatches < written;
   }
 
@@ -232,7 +264,7 @@ public final class SimMrc {
     private final ServedPartition served =
         new ServedPartition(
             PARTITION,
-            SETTINGS,
+            settings,
             records,
             placement,
             DirectoryPlacement.WITH_PARENT,
@@ -249,7 +281,7 @@ public final class SimMrc {
       served.batches().recovered(log.size());
       if (hasServed) {
         later(
-            SETTINGS.reopenGrace(),
+            settings.reopenGrace(),
             () -> {
               cluster.graceOver();
               served.opens().graceOver();
@@ -324,10 +356,30 @@ public final class SimMrc {
             if (equals(server)) {
               List<Long> noted =
                   namespace.holders().stream().filter(served.grants()::isNoted).toList();
+              Claims claims = served.grants().claims();
+              List<Long> trusted = holders.stream().filter(h -> !claims.isEvicted(h)).toList();
               action.run();
-              noted.stream().filter(h -> !served.grants().isNoted(h)).forEach(cluster::givenUp);
+              noted.stream().filter(h -> !served.grants().isNoted(h)).forEach(this::givenUp);
+              trusted.stream()
+                  .filter(claims::isEvicted)
+                  .forEach(h -> evicted(h, pause.equals(Grants.TICK)));
             }
           });
+    }
+
+    private void givenUp(long holder) {
+      cluster.givenUp(holder);
+      if (refusals.hasLostRecords()) {
+        cluster.evicted(holder);
+      }
+    }
+
+    private void evicted(long holder, boolean isTick) {
+      // A refused batch evicts its holder too, but must not excuse its own refusal.
+      if (isTick) {
+        refusals.evicted(holder);
+      }
+      cluster.evicted(holder);
     }
 
     @Override
@@ -351,7 +403,7 @@ public final class SimMrc {
       CompletableFuture<Result<SyncedEnd>> first = new CompletableFuture<>();
       var unused = first.thenAccept(result -> after(Duration.ZERO, () -> answer.accept(result)));
       tellReplica(osd, fileId(inode), new ReplicaCommand.GetSyncedEnd(replyTo(first::complete)));
-      after(SETTINGS.requestTimeout(), () -> first.complete(Result.failed(Errno.EAGAIN)));
+      after(settings.requestTimeout(), () -> first.complete(Result.failed(Errno.EAGAIN)));
       after(
           SizeRecovery.BLOCKS_FOR.minusMillis(1),
           () -> namespace.sizeMark(inode).ifPresent(mark -> cluster.sizeRecoveryIsLate(inode)));

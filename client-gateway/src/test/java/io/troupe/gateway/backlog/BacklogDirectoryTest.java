@@ -1,0 +1,44 @@
+package io.troupe.gateway.backlog;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.serialization.KryoSerializer;
+import java.io.IOException;
+import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+final class BacklogDirectoryTest {
+  private static final VolumeId VOLUME = new VolumeId(new UUID(1, 1));
+  private static final VolumeId OTHER = new VolumeId(new UUID(2, 2));
+
+  private static List<BacklogShelf.Entry> abandoned(Path directory, VolumeId volume) {
+    return new BacklogDirectory(directory, volume, KryoSerializer.withoutActorSystem())
+        .abandoned(OptionalLong.empty());
+  }
+
+  @Test
+  void anEmptyBacklogNamesItsHolderToTheNextMountOfItsVolume(@TempDir Path dir) throws IOException {
+    MemorySegment memory = MemorySegment.ofArray(new long[BacklogFile.BYTES / Long.BYTES]);
+    var unused =
+        BacklogFile.begin(
+            memory, new BacklogDirectory(dir, VOLUME, KryoSerializer.withoutActorSystem()), 7);
+    Files.write(
+        dir.resolve("troupe-backlog-" + VOLUME + "-0-1-1-7"),
+        memory.toArray(ValueLayout.JAVA_BYTE));
+
+    assertThat(abandoned(dir, OTHER)).isEmpty();
+    List<BacklogShelf.Entry> found = abandoned(dir, VOLUME);
+
+    assertThat(found).extracting(entry -> entry.file().holder()).containsExactly(7L);
+    found.getFirst().putBack();
+    assertThat(dir).isEmptyDirectory();
+  }
+}
