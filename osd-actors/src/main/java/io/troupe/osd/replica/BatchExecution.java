@@ -181,7 +181,8 @@ final class BatchExecution {
         write.close();
       } else if (tries > 1
           && commits.get(i).exceptionNow() instanceof StoreException e
-          && e.kind() == StoreException.Kind.OVERLOADED) {
+          && e.kind() == StoreException.Kind.OVERLOADED
+          && !Commits.lacksQuorum(e)) {
         objects.notCommitted();
         again.add(write);
       } else {

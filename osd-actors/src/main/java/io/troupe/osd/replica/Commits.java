@@ -11,6 +11,7 @@ import io.troupe.lsm.Durability;
 import io.troupe.lsm.StoreException;
 import io.troupe.osd.OsdSettings;
 import io.troupe.osd.store.FileObjects;
+import io.troupe.osd.store.NoQuorumException;
 import io.troupe.osd.store.Residence;
 import io.troupe.osd.store.ServedElsewhereException;
 import io.troupe.osd.store.StoreFailure;
@@ -135,15 +136,15 @@ final class Commits {
    * takes nothing more with it, or it would grow with each attempt.
    */
   boolean mayWrite() {
-    boolean hasRoom = objects.dirtyObjects() < settings.maxDirtyObjects();
+    boolean hasRoom = !objects.fillsCommit(settings.maxDirtyObjects());
     return underWay == null
         ? hasRoom || noRoom
-        : underWay instanceof Commit.Sync && hasRoom && busyTries == 0;
+        : underWay instanceof Commit.Sync && hasRoom && !objects.wasRefused();
   }
 
   /** Whether the index had no room for what was written, and that is as much as may wait. */
   boolean areFull() {
-    return noRoom && objects.dirtyObjects() >= settings.maxDirtyObjects();
+    return noRoom && objects.fillsCommit(settings.maxDirtyObjects());
   }
 
   boolean mayBegin() {
@@ -177,7 +178,7 @@ final class Commits {
 
   /** Something was written, which may be as much as is to wait for a sync. */
   void written() {
-    if (objects.dirtyObjects() >= settings.maxDirtyObjects() && !noRoom) {
+    if (objects.fillsCommit(settings.maxDirtyObjects()) && !noRoom) {
       syncDue = true;
       beginNext();
     }
@@ -334,11 +335,11 @@ final class Commits {
         && e.kind() == StoreException.Kind.NO_SPACE) {
       noRoom = true;
       objects.notCommitted();
-      foundNoRoom(done);
+      foundNoRoom(done, e);
     } else if (rootOf(failure) instanceof StoreException e
         && e.kind() == StoreException.Kind.OVERLOADED) {
       objects.notCommitted();
-      again(done);
+      again(done, e);
     } else {
       end(done, failure);
     }
@@ -366,8 +367,8 @@ final class Commits {
     }
   }
 
-  private void foundNoRoom(Commit done) {
-    String detail = "no room for the object index";
+  private void foundNoRoom(Commit done, StoreException refusal) {
+    String detail = lacksQuorum(refusal) ? "the disk of a replica is full" : "no room for the object index";
     switch (done) {
       case Commit.Sync s -> refuse(s, Errno.ENOSPC, detail);
       case Commit.Cut c -> refuse(c, Errno.ENOSPC, detail);
@@ -382,12 +383,12 @@ final class Commits {
   }
 
   /** The index has more to do than it can take in; it is no failure of those who wait. */
-  private void again(Commit done) {
-    boolean tooOften = ++busyTries > BUSY_TRIES;
+  private void again(Commit done, StoreException refusal) {
+    boolean tooOften = ++busyTries > BUSY_TRIES || lacksQuorum(refusal);
     if (tooOften) {
       busyTries = 0;
     }
-    String detail = "the log of the OSD's node is busy";
+    String detail = lacksQuorum(refusal) ? "too few replicas answer" : "the log of the OSD's node is busy";
     switch (done) {
       case Commit.Sync s when tooOften -> refuse(s, Errno.EBUSY, detail);
       case Commit.Sync s -> {
@@ -402,6 +403,11 @@ final class Commits {
       case Commit.Move m -> moving.core().notCommitted();
     }
     pause(stopping ? STOP_RETRY : BUSY_RETRY);
+  }
+
+  /** Such a commit has been retried for seconds already. */
+  static boolean lacksQuorum(StoreException refusal) {
+    return refusal.getCause() instanceof NoQuorumException;
   }
 
   /** What was not durable is lost to everybody's knowledge. */

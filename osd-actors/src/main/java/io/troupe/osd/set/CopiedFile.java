@@ -1,14 +1,18 @@
 package io.troupe.osd.set;
 
 import io.troupe.actors.carry.CarryingThread;
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.FsException;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.ByteRange;
 import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.osd.store.BlockFile;
 import io.troupe.osd.store.CopyAwayException;
+import io.troupe.osd.store.NoQuorumException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -36,6 +40,12 @@ final class CopiedFile implements BlockFile {
 
   /** Who lacks something is given it at once only where the others cannot be a majority. */
   private static final int PAUSES_BEFORE_COPIES = 10;
+
+  /** A sync without a quorum fails after so many pauses: five seconds. */
+  private static final int PAUSES_BEFORE_BUSY = 100;
+
+  /** The same if a member is full. It lets another member recover from a lost message. */
+  private static final int PAUSES_BEFORE_FULL = 20;
 
   /** This node among those that have to have written something before it is synced. */
   private static final NodeId HERE = new NodeId(new UUID(0, 0));
@@ -318,7 +328,9 @@ final class CopiedFile implements BlockFile {
    * take the only other copy along.
    */
   private void awaitMajority(Stretch taken, Vote vote) throws IOException {
-    long copies = System.nanoTime() + PAUSES_BEFORE_COPIES * disk.pause().toNanos();
+    long begun = System.nanoTime();
+    int attempts = 0;
+    long copies = begun + PAUSES_BEFORE_COPIES * disk.pause().toNanos();
     boolean waited = false;
     while (!vote.awaitMajority(disk.pause()) || (vote.isChanging() && !waited)) {
       disk.requireServing();
@@ -332,9 +344,21 @@ final class CopiedFile implements BlockFile {
       }
       for (NodeId m : vote.lacking()) {
         if (!vote.isMajority()) {
-          vote.said(m, hasAgain(m, taken, vote));
+          resend(m, taken, vote);
         }
       }
+      if (!vote.mayBeMajority()) { // every answer that is still awaited has a timeout of its own
+        failIfOverdue(vote, ++attempts, Duration.ofNanos(System.nanoTime() - begun));
+      }
+    }
+  }
+
+  private void failIfOverdue(Vote vote, int attempts, Duration waited) throws NoQuorumException {
+    long pauses = disk.pause().isZero() ? attempts : waited.dividedBy(disk.pause());
+    boolean isFull = vote.lacksOnlySpace();
+    if (pauses >= (isFull ? PAUSES_BEFORE_FULL : PAUSES_BEFORE_BUSY)) {
+      LOG.warn("segment={} event=no-quorum members=\"{}\"", name(), vote);
+      throw new NoQuorumException("too few replicas have synced " + name(), isFull);
     }
   }
 
@@ -411,13 +435,18 @@ final class CopiedFile implements BlockFile {
     return (long) segment << 32 | offset / BLOCK;
   }
 
-  /** Writes all to a member that lacked something, and syncs it. */
-  private boolean hasAgain(NodeId member, Stretch taken, Vote vote) {
+  /** Sends the blocks of this sync again to a member that missed some, and syncs them there. */
+  private void resend(NodeId member, Stretch taken, Vote vote) {
     try {
-      return disk.copyOwn(member, taken.written(), () -> !vote.isMajority());
+      vote.said(member, disk.copyOwn(member, taken.written(), () -> !vote.isMajority()));
     } catch (IOException e) {
       LOG.debug("segment={} member={} event=not-synced cause={}", name(), member, e.getMessage());
-      return false;
+      if (e.getCause() instanceof NoSpaceException
+          || (e.getCause() instanceof FsException f && f.errno() == Errno.ENOSPC)) {
+        vote.refusedAsFull(member);
+      } else {
+        vote.said(member, false);
+      }
     }
   }
 

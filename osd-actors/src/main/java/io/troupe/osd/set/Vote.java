@@ -16,7 +16,8 @@ final class Vote {
   private enum Said {
     NOTHING,
     HAS,
-    LACKS
+    LACKS,
+    FULL
   }
 
   private List<Copies.Member> members;
@@ -44,9 +45,24 @@ final class Vote {
     }
   }
 
+  /** The member has refused the blocks for lack of space. */
+  synchronized void refusedAsFull(NodeId member) {
+    said.put(member, Said.FULL);
+  }
+
+  /** Whether the full members would complete a majority. */
+  synchronized boolean lacksOnlySpace() {
+    return isMajority(EnumSet.of(Said.HAS, Said.FULL));
+  }
+
+  @Override
+  public synchronized String toString() {
+    return said.toString();
+  }
+
   /** Those of whom something has to be done before they have it. */
   synchronized List<NodeId> lacking() {
-    return others().stream().filter(m -> said.get(m) == Said.LACKS).toList();
+    return others().stream().filter(m -> said.get(m) == Said.LACKS || said.get(m) == Said.FULL).toList();
   }
 
   synchronized boolean isMajority() {

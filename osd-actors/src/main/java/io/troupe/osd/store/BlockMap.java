@@ -6,6 +6,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -420,11 +421,16 @@ final class BlockMap {
     return n;
   }
 
-  /** Segments of the fresh blocks, which a sync has to force. */
-  void freshSegments(java.util.Set<Integer> into) {
+  /**
+   * Adds the segments that a commit of this map has to force.
+   *
+   * @param unforced segments of a refused commit, whose blocks no longer count as fresh
+   */
+  void segmentsToForce(Set<Integer> unforced, Set<Integer> into) {
     for (int i = 0; i < locations.length; i++) {
-      if (fresh[i] && isStored(i)) {
-        into.add(segmentOf(locations[i]));
+      int segment = segmentOf(locations[i]);
+      if (isStored(i) && (fresh[i] || (!unforced.isEmpty() && unforced.contains(segment)))) {
+        into.add(segment);
       }
     }
   }

@@ -209,6 +209,16 @@ public final class FileObjects {
     return maps.dirty().size();
   }
 
+  /** Whether the changes fill a commit, by their number or by their inline bytes. */
+  public boolean fillsCommit(int maxObjects) {
+    return dirtyObjects() >= maxObjects || maps.inlineBytes() > store.index().mostBytes() / 2;
+  }
+
+  /** Whether the last commit of the changes was refused. */
+  public boolean wasRefused() {
+    return maps.wasRefused();
+  }
+
   /** What there is of it, synced or not. */
   public Content content() {
     return content;
@@ -342,17 +352,15 @@ public final class FileObjects {
 
   /** Adds all that was written since the last commit; returns the segments that it lies in. */
   private Set<Integer> takeUnsaved(IndexChange change, FileRecord after) {
-    Set<Integer> segments = new HashSet<>();
     maps.beginCommit()
         .forEach(
             (object, map) -> {
-              map.freshSegments(segments);
               map.seal();
               change.put(object, map, after.countsEpochs());
             });
     inlining.beginCommit();
     note(change, after);
-    return segments;
+    return maps.unforced();
   }
 
   private CompletionStage<Void> nothingToCommit() {
@@ -441,7 +449,7 @@ public final class FileObjects {
           if (object > lastObject || map.isEmpty()) {
             change.delete(object, map);
           } else {
-            map.freshSegments(segments);
+            map.segmentsToForce(maps.unforced(), segments);
             change.put(object, map, last.countsEpochs());
           }
         });

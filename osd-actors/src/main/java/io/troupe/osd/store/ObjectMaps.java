@@ -3,7 +3,9 @@ package io.troupe.osd.store;
 import io.troupe.actors.id.FileId;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +31,14 @@ final class ObjectMaps {
   private Runs replaced = new Runs();
 
   private Runs freed = new Runs();
+
+  /** The segments of the last commit, until it has succeeded. */
+  private Set<Integer> unforced = Set.of();
+
+  /** Inline blocks that the next commit writes because their objects have changed. */
+  private int inlineBlocks;
+
+  private boolean wasRefused;
 
   ObjectMaps(FileId file, BlockMapCache clean, Loader index) {
     this.file = file;
@@ -67,7 +77,26 @@ final class ObjectMaps {
     if (dirty.put(object, map) == null) {
       clean.remove(file, object);
       replaced.addAll(map.takeCutOff());
+      countInline(map);
     }
+  }
+
+  private void countInline(BlockMap map) {
+    inlineBlocks += map.isStaged() ? 0 : map.inlineBlocks().size();
+  }
+
+  long inlineBytes() {
+    return (long) inlineBlocks * BlockMap.BLOCK_BYTES;
+  }
+
+  /** Whether the changes include those of a refused commit. */
+  boolean wasRefused() {
+    return wasRefused;
+  }
+
+  /** The segments that must be forced before the last commit's maps enter the index. */
+  Set<Integer> unforced() {
+    return unforced;
   }
 
   /** A block that the index knows is no part of its object any more. */
@@ -102,6 +131,10 @@ final class ObjectMaps {
       throw new IllegalStateException("a commit is under way");
     }
     committing = Map.copyOf(dirty);
+    Set<Integer> segments = new HashSet<>();
+    committing.values().forEach(map -> map.segmentsToForce(unforced, segments));
+    unforced = segments;
+    inlineBlocks = 0;
     dirty.clear();
     freed = replaced;
     replaced = new Runs();
@@ -110,6 +143,10 @@ final class ObjectMaps {
 
   /** The index has it; returns the blocks that it does not refer to any more. */
   Runs committed() {
+    if (!committing.isEmpty()) {
+      unforced = Set.of();
+      wasRefused = false;
+    }
     committing.forEach(
         (object, map) -> {
           map.committed();
@@ -126,6 +163,9 @@ final class ObjectMaps {
   /** The index does not have it: it is as if it had never been begun. */
   void notCommitted() {
     committing.forEach(dirty::putIfAbsent);
+    wasRefused |= !committing.isEmpty();
+    inlineBlocks = 0;
+    dirty.values().forEach(this::countInline);
     committing = Map.of();
     replaced.addAll(freed);
     freed = new Runs();
@@ -137,6 +177,9 @@ final class ObjectMaps {
       throw new IllegalStateException("a commit is under way");
     }
     dirty.clear();
+    unforced = Set.of();
+    inlineBlocks = 0;
+    wasRefused = false;
     replaced = new Runs();
     clean.drop(file);
   }

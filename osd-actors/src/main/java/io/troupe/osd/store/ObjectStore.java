@@ -86,6 +86,10 @@ public final class ObjectStore implements AutoCloseable {
       Executor syncing,
       Executor background)
       throws IOException {
+    this(osd, records, found, disk, sizes, clock, syncing, syncing, background);
+  }
+
+  private ObjectStore(OsdId osd, Records records, List<Lineage.Lost> found, BlockDisk disk, Sizes sizes, InstantSource clock, Executor syncing, Executor deleting, Executor background) throws IOException {
     this.osd = osd;
     this.sizes = sizes;
     this.disk = disk;
@@ -97,7 +101,7 @@ public final class ObjectStore implements AutoCloseable {
     this.index = new ObjectIndex(records, losses, faults);
     this.space = new Space(disk, sizes.maxReserveBytes());
     this.segments = new Segments(disk, lineage, sizes, space, background);
-    this.syncer = new Syncer(segments, index, faults, syncing);
+    this.syncer = new Syncer(segments, index, faults, syncing, deleting);
     this.blockMaps = new BlockMapCache(sizes.blockMapCacheBytes());
     this.inlining = new Inlining.Budget(sizes.inlineBlocks());
     OptionalLong stopped;
@@ -204,15 +208,18 @@ public final class ObjectStore implements AutoCloseable {
       OsdId osd, Records records, List<Lineage.Lost> found, BlockDisk disk, Sizes sizes)
       throws IOException {
     ExecutorService syncing = thread("osd-sync");
+    ExecutorService deleting = thread("osd-delete");
     ExecutorService background = thread("osd-background");
     try {
       ObjectStore store =
-          new ObjectStore(osd, records, found, disk, sizes, Clock.systemUTC(), syncing, background);
+          new ObjectStore(osd, records, found, disk, sizes, Clock.systemUTC(), syncing, deleting, background);
       store.threads.add(syncing);
+      store.threads.add(deleting);
       store.threads.add(background);
       return store;
     } catch (IOException | RuntimeException e) {
       syncing.shutdown();
+      deleting.shutdown();
       background.shutdown();
       throw e;
     }

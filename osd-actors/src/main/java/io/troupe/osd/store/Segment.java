@@ -125,6 +125,8 @@ final class Segment implements AutoCloseable {
     refuseIfFailed();
     try {
       file.force();
+    } catch (NoQuorumException e) {
+      throw e; // the local disk has the blocks, and the next force sends them again
     } catch (IOException e) {
       failure = e;
       throw e;

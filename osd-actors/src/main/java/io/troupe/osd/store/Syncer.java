@@ -46,6 +46,7 @@ final class Syncer {
   private final ObjectIndex index;
   private final DiskFaults faults;
   private final Executor thread;
+  private final Executor deletionThread;
   private final Map<FileId, CompletableFuture<Void>> underWay = new ConcurrentHashMap<>();
 
   /** The last commit of the index that did not wait for the disk, and the last that did. */
@@ -65,12 +66,14 @@ final class Syncer {
 
   /**
    * @param thread one task after the other; they wait for the disk
+   * @param deletionThread commits deletions, which must not wait for a sync that needs their space
    */
-  Syncer(Segments segments, ObjectIndex index, DiskFaults faults, Executor thread) {
+  Syncer(Segments segments, ObjectIndex index, DiskFaults faults, Executor thread, Executor deletionThread) {
     this.segments = segments;
     this.index = index;
     this.faults = faults;
     this.thread = thread;
+    this.deletionThread = deletionThread;
   }
 
   /**
@@ -146,7 +149,7 @@ final class Syncer {
     var unused =
         CompletableFuture.allOf(
                 group.stream().map(Request::done).toArray(CompletableFuture<?>[]::new))
-            .whenCompleteAsync((done, failure) -> deletionsEnded(), new EvenWhenClosed(thread));
+            .whenCompleteAsync((done, failure) -> deletionsEnded(), new EvenWhenClosed(deletionThread));
     try {
       commit(group, true);
     } catch (RuntimeException | Error e) {
@@ -220,7 +223,7 @@ final class Syncer {
 
   /** A segment that cannot be forced fails those who depend on it, and nobody else. */
   private List<Request> force(List<Request> group) {
-    Map<Integer, StoreFailure> failures = new HashMap<>();
+    Map<Integer, Exception> failures = new HashMap<>();
     for (Request r : group) {
       for (int id : r.segments()) {
         if (!failures.containsKey(id)) {
@@ -232,7 +235,7 @@ final class Syncer {
     for (Request r : group) {
       Throwable failure = null;
       for (int id : r.segments()) {
-        StoreFailure f = failures.get(id);
+        Exception f = failures.get(id);
         failure = f == null ? failure : f;
       }
       if (failure == null) {
@@ -244,10 +247,12 @@ final class Syncer {
     return succeeded;
   }
 
-  private @Nullable StoreFailure forced(int id) {
+  private @Nullable Exception forced(int id) {
     try {
       segments.of(id).force();
       return null;
+    } catch (NoQuorumException e) {
+      return e.asRefusal();
     } catch (IOException e) {
       Errno errno = StoreFailure.errnoOf(e);
       if (errno == Errno.EIO) {
