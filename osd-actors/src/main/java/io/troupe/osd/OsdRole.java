@@ -381,6 +381,11 @@ public final class OsdRole implements AutoCloseable {
     return scrubber.found();
   }
 
+  /** Why this OSD cannot keep its replicas, with the remedy; empty while it can. */
+  public Optional<String> storageFault() {
+    return Optional.ofNullable(sets).flatMap(OsdSets::storageFault);
+  }
+
   /** Stops taking requests; the entities are still there to sync what they hold. */
   public void stopServing() {
     Emptying moves = emptying;

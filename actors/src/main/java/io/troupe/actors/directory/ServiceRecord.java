@@ -25,6 +25,7 @@ import java.util.Optional;
  * @param loadMibPerSecond what an OSD has lately read from its disk and written to it; 0 where it
  *     does not say
  * @param officePort of its host, where it renews keys; 0: nowhere
+ * @param storageFault why a running OSD cannot keep its replicas, which then move to other OSDs
  */
 public record ServiceRecord(
     NodeId node,
@@ -41,12 +42,49 @@ public record ServiceRecord(
     @Added int requestPort,
     @Added Optional<String> stays,
     @Added int loadMibPerSecond,
-    @Added int officePort) {
+    @Added int officePort,
+    @Added Optional<String> storageFault) {
   /** Of its space; who has less free takes a place in a set only where no other can. */
   private static final int PART_FREE = 10;
 
   public ServiceRecord {
     roles = List.copyOf(roles);
+  }
+
+  /** One whose storage works. */
+  public ServiceRecord(
+      NodeId node,
+      List<Role> roles,
+      String address,
+      Optional<StreamEndpoint> stream,
+      long capacityBytes,
+      long freeBytes,
+      Optional<Build> build,
+      String zone,
+      Optional<Long> onlyHere,
+      Optional<Long> filesOnlyHere,
+      int damagedObjects,
+      int requestPort,
+      Optional<String> stays,
+      int loadMibPerSecond,
+      int officePort) {
+    this(
+        node,
+        roles,
+        address,
+        stream,
+        capacityBytes,
+        freeBytes,
+        build,
+        zone,
+        onlyHere,
+        filesOnlyHere,
+        damagedObjects,
+        requestPort,
+        stays,
+        loadMibPerSecond,
+        officePort,
+        Optional.empty());
   }
 
   /** One that issues no keys. */

@@ -3,6 +3,7 @@ package io.troupe.actors.replica;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.ReplicaLocation;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.serialization.Added;
 import io.troupe.actors.stream.Tail;
@@ -172,6 +173,20 @@ public sealed interface ReplicaCommand {
    * gone; {@link Synced#UNKNOWN} where nothing is known of that one.
    */
   record SyncOf(OsdId former, ActorRef<Result<Synced>> replyTo) implements ReplicaCommand {}
+
+  /**
+   * Has a follower of a set verify and repair its copy of some objects. The master sends it to the
+   * follower's segment 0, and only if the follower has reported that it heals itself.
+   *
+   * @param position of the set's log; fails with EBUSY if the follower does not reach it soon
+   */
+  record CheckCopy(
+      FileId file,
+      long fromObject,
+      long belowObject,
+      long position,
+      ActorRef<Result<CheckedCopy>> replyTo)
+      implements ReplicaCommand {}
 
   /** Asks for the size and modification time that synced writes have left with this OSD. */
   record GetSyncedEnd(ActorRef<Result<SyncedEnd>> replyTo) implements ReplicaCommand {}

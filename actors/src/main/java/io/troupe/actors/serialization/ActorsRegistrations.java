@@ -74,6 +74,7 @@ import io.troupe.actors.quota.QuotaScope;
 import io.troupe.actors.quota.Returned;
 import io.troupe.actors.quota.Voucher;
 import io.troupe.actors.replica.ByteRange;
+import io.troupe.actors.replica.CheckedCopy;
 import io.troupe.actors.replica.FormerOsd;
 import io.troupe.actors.replica.MoveStatus;
 import io.troupe.actors.replica.ReplicaCommand;
@@ -385,6 +386,7 @@ public final class ActorsRegistrations implements KryoRegistrations {
         VolumeCommand.Audit.class,
         VolumeCommand.ReadAudit.class,
         SecretWanted.class);
+    r.addAll(840, ReplicaCommand.CheckCopy.class, CheckedCopy.class);
     r.addAll(
         720,
         Restriction.class,

@@ -16,8 +16,11 @@ import io.troupe.lsm.wal.WalSegments;
 import io.troupe.lsm.wal.WalTail;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.Collection;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
 import java.util.stream.IntStream;
@@ -279,6 +282,25 @@ final class Engine implements AutoCloseable {
   /** Copies what is in tables; returns the number of the last batch that is in the copy. */
   long checkpoint(Disk target, Optional<Disk> earlier) throws IOException {
     return new Checkpointer(core).copy(target, earlier);
+  }
+
+  /** See {@link Store#verifyTable}. */
+  OptionalLong verifyTable(Collection<Index> of, long below) throws IOException {
+    core.checkOpen();
+    View view = core.views().acquire();
+    try {
+      Optional<TableMeta> next =
+          view.version().all().stream()
+              .filter(t -> t.number() < below && of.stream().anyMatch(i -> i.id() == t.index()))
+              .max(Comparator.comparingLong(TableMeta::number));
+      if (next.isEmpty()) {
+        return OptionalLong.empty();
+      }
+      Restore.verify(core.disk(), next.get());
+      return OptionalLong.of(next.get().number());
+    } finally {
+      core.views().release(view);
+    }
   }
 
   /** The newest visible batch. */

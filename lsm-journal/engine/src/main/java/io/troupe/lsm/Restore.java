@@ -55,7 +55,7 @@ final class Restore {
   }
 
   /** Index, filter and ranges, too, which a walk over the entries need not touch. */
-  private static void verify(Disk source, TableMeta table) throws IOException {
+  static void verify(Disk source, TableMeta table) throws IOException {
     String name = TableFormat.fileName(table.number());
     var check = new Verification(name);
     Optional<TableMeta> read;

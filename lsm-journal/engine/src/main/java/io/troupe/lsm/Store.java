@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -214,6 +215,19 @@ public final class Store implements Reader, AutoCloseable {
   /** Pins the newest committed state. Costs nothing to make. */
   public Snapshot snapshot() {
     return engine.snapshot();
+  }
+
+  /**
+   * Verifies every byte of one table file, bypassing the block cache, while the store is in use.
+   * Blocks until the file is read.
+   *
+   * @param of the indices whose tables are verified
+   * @param below {@link Long#MAX_VALUE} at first, and then the previous result
+   * @return the number of the verified table, or empty if none is left
+   * @throws CorruptionException when the table does not verify
+   */
+  public OptionalLong verifyTable(Collection<Index> of, long below) throws IOException {
+    return engine.verifyTable(of, below);
   }
 
   /**

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -194,6 +195,20 @@ public final class WriteBatch {
         case Kind.MERGE -> visitor.add(index, key, Delta.at(MemorySegment.ofArray(value), 0));
         case Operations.DELETE_RANGE -> visitor.deleteRange(index, key, value);
         default -> throw new IllegalStateException("operation of kind " + operations.kind());
+      }
+    }
+  }
+
+  /** Gives a visitor the key and value of each put to one index, and copies nothing else. */
+  public void visitPuts(Index index, BiConsumer<byte[], byte[]> visitor) {
+    Operations operations = operations();
+    while (operations.next()) {
+      if (operations.index() == index.id() && operations.kind() == Kind.PUT) {
+        visitor.accept(
+            Arrays.copyOfRange(
+                encoded, operations.keyAt(), operations.keyAt() + operations.keyLength()),
+            Arrays.copyOfRange(
+                encoded, operations.valueAt(), operations.valueAt() + operations.valueLength()));
       }
     }
   }

@@ -89,6 +89,8 @@ final class Concerns {
                   Math.abs(s.clockAheadSeconds()),
                   s.clockAheadSeconds() > 0 ? "ahead" : "behind"));
     }
+    r.storageFault()
+        .ifPresent(fault -> lines.add("node " + r.address() + " cannot keep replicas: " + fault));
     if (r.damagedObjects() > 0) {
       lines.add(
           ("%d damaged objects are on node %s; its log names the files (event=damaged-file):"

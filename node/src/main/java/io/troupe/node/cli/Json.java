@@ -63,6 +63,7 @@ final class Json {
   static Map<String, Object> service(ServiceStatus s) {
     Map<String, Object> all = new LinkedHashMap<>(fixed(s));
     all.put("damagedObjects", s.record().damagedObjects());
+    s.record().storageFault().ifPresent(fault -> all.put("storageFault", fault));
     s.record()
         .build()
         .ifPresent(

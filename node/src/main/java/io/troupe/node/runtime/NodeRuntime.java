@@ -405,7 +405,8 @@ public final class NodeRuntime implements AutoCloseable {
           requestPort,
           osd.flatMap(OsdRole::whyItStays),
           osd.isPresent() ? load.mibPerSecond() : 0,
-          officePort);
+          officePort,
+          osd.flatMap(OsdRole::storageFault));
     } catch (IOException e) {
       throw new UncheckedIOException("cannot determine the free space of " + data.root(), e);
     }

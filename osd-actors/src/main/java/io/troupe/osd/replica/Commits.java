@@ -368,7 +368,8 @@ final class Commits {
   }
 
   private void foundNoRoom(Commit done, StoreException refusal) {
-    String detail = lacksQuorum(refusal) ? "the disk of a replica is full" : "no room for the object index";
+    String detail =
+        lacksQuorum(refusal) ? "the disk of a replica is full" : "no room for the object index";
     switch (done) {
       case Commit.Sync s -> refuse(s, Errno.ENOSPC, detail);
       case Commit.Cut c -> refuse(c, Errno.ENOSPC, detail);
@@ -388,7 +389,8 @@ final class Commits {
     if (tooOften) {
       busyTries = 0;
     }
-    String detail = lacksQuorum(refusal) ? "too few replicas answer" : "the log of the OSD's node is busy";
+    String detail =
+        lacksQuorum(refusal) ? "too few replicas answer" : "the log of the OSD's node is busy";
     switch (done) {
       case Commit.Sync s when tooOften -> refuse(s, Errno.EBUSY, detail);
       case Commit.Sync s -> {

@@ -276,6 +276,7 @@ public final class ReplicaEntity {
           core.take(new ReplicaRequest.SyncOf(s.former(), s.replyTo()::tell));
       case ReplicaCommand.GetSyncedEnd g ->
           core.take(new ReplicaRequest.GetSyncedEnd(g.replyTo()::tell));
+      case ReplicaCommand.CheckCopy c -> refuse(c, Errno.EINVAL, "this is a file, not a segment");
       case ReplicaCommand.Discard d ->
           core.take(new ReplicaRequest.Discard(d.number(), d.from(), d.replyTo()::tell));
       case CopyRead r -> core.copyRead();
@@ -352,6 +353,7 @@ public final class ReplicaEntity {
       case ReplicaCommand.Discard d -> d.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.CopyRange c -> c.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.GetSyncedEnd g -> g.replyTo().tell(Result.failed(errno, detail));
+      case ReplicaCommand.CheckCopy c -> c.replyTo().tell(Result.failed(errno, detail));
       case ReplicaCommand.Free f -> {}
       case ReplicaCommand.Local other -> {}
     }

@@ -1,16 +1,18 @@
 package io.troupe.osd.set;
 
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.replica.CheckedCopy;
 import io.troupe.osd.store.BlockDisk;
 import io.troupe.osd.store.BlockFile;
+import io.troupe.osd.store.Records;
 import io.troupe.osd.store.ServedElsewhereException;
+import io.troupe.osd.store.StoredCopy;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 
@@ -19,15 +21,11 @@ import java.util.function.Consumer;
  * the others, too, and is durable when a majority has it. Thread-safe.
  */
 public final class CopiedDisk implements BlockDisk {
-  /** On their way to others: two of them slow ones, one that is not, and who is filled. */
-  private static final int BUFFERS = 3 * Lanes.WRITES + OtherBlocks.WINDOW;
+  /** On their way to others: two of them slow ones, one that is not, and a resend. */
+  private static final int BUFFERS = 3 * Lanes.WRITES + Resend.WINDOW;
 
   /** Longer than a member rests that did not answer, see {@link StreamCopies}. */
   private static final int PAUSES = 12;
-
-  private static final int ATTEMPTS = 20;
-
-  private static final int RANGES_AT_ONCE = 10_000;
 
   private static final long REST_NANOS = Duration.ofSeconds(2).toNanos();
 
@@ -36,31 +34,23 @@ public final class CopiedDisk implements BlockDisk {
   private final Notes notes;
   private final Buffers buffers = new Buffers(BUFFERS);
   private final Lanes lanes = new Lanes();
-  private final Coverage coverage = new Coverage();
-  private final Mending mending = new Mending(this);
+  private final SetMember member;
+  private final Completeness completeness;
+  private final Resend resend;
 
-  /** Knows who has everything, once somebody looks after that. */
-  private volatile Optional<Refill> refill = Optional.empty();
+  /** Consecutive syncs that failed because members did not answer. */
+  private final AtomicInteger syncsWithoutQuorum = new AtomicInteger();
 
-  /** Those that are in use. */
-  private final Map<Integer, CopiedFile> files = new ConcurrentHashMap<>();
-
-  /** Who would have been asked for blocks that are bad here, and counted as gone. */
-  private final Set<NodeId> doneWithout = ConcurrentHashMap.newKeySet();
+  private volatile Optional<SetMonitor> monitor = Optional.empty();
 
   private final Duration pause;
   private final BooleanSupplier serves;
   private final Consumer<IOException> fails;
-  private volatile HealingPace pace = HealingPace.unbounded();
-  private volatile boolean hurries;
   private volatile long waitsFrom = System.nanoTime();
 
   /** What the store writes down beside its segments; all members know it. */
   public interface Notes {
     Optional<byte[]> read(String note) throws IOException;
-
-    /** Those whose names begin so. */
-    List<String> all(String prefix) throws IOException;
 
     /** Durable on return. */
     void write(String note, Optional<byte[]> bytes) throws IOException;
@@ -69,20 +59,23 @@ public final class CopiedDisk implements BlockDisk {
   /**
    * Of the node that serves.
    *
-   * @param own where this node has its copy
+   * @param member has this node's copy
    * @param copies where the others have theirs
    * @param pause between attempts to find a majority
    * @param serves whether it still does; who waits for a majority gives up when it does not
    * @param fails is told of each failure of this node's disk: another one is to serve
    */
   public CopiedDisk(
-      BlockDisk own,
+      SetMember member,
       Copies copies,
       Notes notes,
       Duration pause,
       BooleanSupplier serves,
       Consumer<IOException> fails) {
-    this.own = own;
+    this.member = member;
+    this.own = member.local();
+    this.completeness = new Completeness(member.id().node());
+    this.resend = new Resend(copies, buffers);
     this.copies = copies;
     this.notes = notes;
     this.pause = pause;
@@ -90,45 +83,13 @@ public final class CopiedDisk implements BlockDisk {
     this.fails = fails;
   }
 
-  Notes notes() {
-    return notes;
-  }
-
   Duration pause() {
     return pause;
   }
 
-  /** What lies before has been synced, as far as it was to be. */
-  long unsyncedFrom() {
-    return files.values().stream().mapToLong(CopiedFile::unsyncedFrom).min().orElse(Coverage.ALL);
-  }
-
-  /** What a majority has on disk of what was written since this node serves. */
-  Ranges synced() {
-    Ranges all = new Ranges();
-    files.values().forEach(f -> f.addSyncedTo(all));
-    return all;
-  }
-
-  /**
-   * Keeps what is remembered of locations small.
-   *
-   * @param settled nobody writes in front of that any more
-   * @param mostRanges for each member
-   */
-  void coarsen(long settled, int mostRanges) {
-    files.values().forEach(f -> f.coarsen(settled));
-    coverage.coarsen(settled, mostRanges, files::containsKey);
-  }
-
-  /** This node's copy. */
-  BlockDisk own() {
-    return own;
-  }
-
   /** Whether this node still has a segment: one in which nothing is needed any more is deleted. */
   boolean hasOwn(int segment) throws IOException {
-    return own.list().contains(segment);
+    return own.has(segment);
   }
 
   /**
@@ -146,71 +107,6 @@ public final class CopiedDisk implements BlockDisk {
     }
   }
 
-  /**
-   * Copies what this node has to another member, and has it synced there. Nobody may be writing to
-   * these locations any more.
-   *
-   * @param goesOn asked before each MiB
-   * @return whether the member has all of it
-   */
-  boolean copyOwn(NodeId member, Ranges locations, BooleanSupplier goesOn) throws IOException {
-    try (OtherBlocks there = new OtherBlocks(copies, buffers, member, 1, pause, goesOn)) {
-      new OwnBlocks(own).copy(locations, goesOn, there);
-      return goesOn.getAsBoolean() && there.sync();
-    }
-  }
-
-  /**
-   * The same for all that a member lacks, some of it at a time: what it has then counts, whatever
-   * comes behind it. Takes some seconds.
-   *
-   * @return whether it has all of it; else there was no time, or it is to stop
-   */
-  boolean fill(NodeId member, Ranges locations, BooleanSupplier goesOn) throws IOException {
-    OwnBlocks blocks = new OwnBlocks(own);
-    Ranges left = new Ranges();
-    left.addAll(locations);
-    long begun = System.nanoTime();
-    try (Filling.Copy there = patient(member, goesOn)) {
-      while (!left.isEmpty()
-          && goesOn.getAsBoolean()
-          && System.nanoTime() - begun < Filling.LIMIT.toNanos()) {
-        Ranges some = left.first(RANGES_AT_ONCE, blocksAtOnce());
-        blocks.copy(coverage.notGiven(member, some), goesOn, there);
-        if (!goesOn.getAsBoolean() || !there.sync()) {
-          return false;
-        }
-        coverage.has(member, some);
-        left.removeAll(some);
-      }
-    }
-    return left.isEmpty();
-  }
-
-  /** A burst: at a slow pace more would keep the other members waiting for their turn. */
-  private long blocksAtOnce() {
-    long bytes = hurries ? Filling.BYTES_AT_ONCE : pace.burstBytes(System.nanoTime());
-    return Math.ceilDiv(bytes, CopiedFile.BLOCK);
-  }
-
-  /** Tries for some seconds, since who is asked may just have been started anew. */
-  Filling.Copy patient(NodeId member, BooleanSupplier goesOn) {
-    return new PacedCopy(
-        new OtherBlocks(copies, buffers, member, ATTEMPTS, pause.multipliedBy(PAUSES), goesOn),
-        pace,
-        () -> !hurries && goesOn.getAsBoolean());
-  }
-
-  /** From now on members are filled at that pace. */
-  void healAt(HealingPace pace) {
-    this.pace = pace;
-  }
-
-  /** From now on as fast as can be: clients wait for the end. */
-  void hurry() {
-    hurries = true;
-  }
-
   /** Waits for all who are to stay; where one is slow not each time. */
   void awaitAll(Vote vote) {
     if (System.nanoTime() - waitsFrom >= 0 && !vote.awaitAll(pause.multipliedBy(PAUSES))) {
@@ -219,9 +115,7 @@ public final class CopiedDisk implements BlockDisk {
   }
 
   private CopiedFile copied(int id, BlockFile file) {
-    CopiedFile copied = new CopiedFile(id, file, this);
-    files.put(id, copied);
-    return copied;
+    return new CopiedFile(id, file, this);
   }
 
   Copies copies() {
@@ -249,41 +143,74 @@ public final class CopiedDisk implements BlockDisk {
     return new ServedElsewhereException(own.name(), why);
   }
 
-  Coverage coverage() {
-    return coverage;
+  Completeness completeness() {
+    return completeness;
   }
 
-  Set<NodeId> doneWithout() {
-    return doneWithout;
+  SetMember member() {
+    return member;
   }
 
-  Mending mending() {
-    return mending;
+  Resend resend() {
+    return resend;
   }
 
-  void filledBy(Refill by) {
-    refill = Optional.of(by);
+  AtomicInteger syncsWithoutQuorum() {
+    return syncsWithoutQuorum;
+  }
+
+  boolean serves() {
+    return serves.getAsBoolean();
+  }
+
+  void monitoredBy(SetMonitor by) {
+    monitor = Optional.of(by);
+  }
+
+  /** Wraps the master's records, so that clients retry a damaged one while a member may have it. */
+  public Records watched(Records records) {
+    return member.watched(records, () -> copies.members().stream().anyMatch(this::mayHaveIndex));
+  }
+
+  private boolean mayHaveIndex(Copies.Member other) {
+    return !other.isGone()
+        && completeness
+            .report(other.node())
+            .filter(report -> report.health() == StorageHealth.State.INDEX_DAMAGED)
+            .isEmpty();
+  }
+
+  @Override
+  public Optional<StoredCopy> memberCopy() {
+    return Optional.of(member.stored());
+  }
+
+  @Override
+  public CheckedCopy checkCopies(FileId file, long from, long below, int objects, int lost) {
+    return monitor
+        .map(m -> m.check(file, from, below, objects, lost))
+        .orElse(new CheckedCopy(0, objects));
   }
 
   @Override
   public boolean hasAll() {
-    return refill.filter(Refill::isComplete).isPresent();
+    return monitor.isPresent() && !completeness.isBehind(member.id().node());
   }
 
   /** Whether a member should have all before a location that the index refers to. */
-  boolean has(NodeId member, long below) {
-    return refill.filter(r -> r.isKnown(member)).isPresent() && below <= coverage.first(member);
+  boolean holds(NodeId node, long below) {
+    return completeness.has(node, below);
   }
 
-  /** As {@link #has}, for this node's own copy. */
+  /** As {@link #holds}, for this node's own copy. */
   boolean hasLocally(long below) {
-    return refill.filter(r -> has(r.self(), below)).isPresent();
+    return holds(member.id().node(), below);
   }
 
   /** Who can be asked, and should have all before a location that the index refers to. */
   public List<NodeId> having(long below) {
     return copies.members().stream()
-        .filter(m -> m.isThere() && has(m.node(), below))
+        .filter(m -> m.isThere() && holds(m.node(), below))
         .map(Copies.Member::node)
         .toList();
   }
@@ -340,19 +267,19 @@ public final class CopiedDisk implements BlockDisk {
 
   @Override
   public BlockFile open(int id) throws IOException {
-    return copied(id, own.open(id));
+    return copied(id, own.openOrCreate(id)); // the reclaimer may just have deleted a dead one
   }
 
   /** Begins a copy of what others have. */
   @Override
   public Optional<BlockFile> find(int id) throws IOException {
-    return Optional.of(own.list().contains(id) ? open(id) : create(id));
+    requireServing();
+    return Optional.of(copied(id, own.openOrCreate(id)));
   }
 
   @Override
   public void delete(int id) throws IOException {
     requireServing();
-    files.remove(id);
     own.delete(id);
     copies.members().forEach(m -> copies.delete(m.node(), id));
   }

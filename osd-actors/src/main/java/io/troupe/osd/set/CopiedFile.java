@@ -14,9 +14,7 @@ import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -61,15 +59,6 @@ final class CopiedFile implements BlockFile {
 
   /** Small writes among those, which were not sent yet. */
   private @Nullable Bundle bundle;
-
-  /** What a sync under way is about. */
-  private long syncingFrom = Long.MAX_VALUE;
-
-  /**
-   * What a majority has on disk of what was written since this node serves, and what was freed in
-   * between.
-   */
-  private final Ranges synced = new Ranges();
 
   CopiedFile(int id, BlockFile own, CopiedDisk disk) {
     this.id = id;
@@ -200,7 +189,7 @@ final class CopiedFile implements BlockFile {
   }
 
   /** What cannot even be begun has failed. */
-  private static <T> CompletionStage<T> begun(Supplier<CompletionStage<T>> work) {
+  static <T> CompletionStage<T> begun(Supplier<CompletionStage<T>> work) {
     try {
       return work.get();
     } catch (RuntimeException e) {
@@ -226,7 +215,7 @@ final class CopiedFile implements BlockFile {
   private Copy copyOf(Copies.Member m) {
     return (offset, into) -> {
       // Asked first: a member that completes during the read may still have returned a hole.
-      boolean isComplete = disk.has(m.node(), location(offset + into.remaining()));
+      boolean isComplete = disk.holds(m.node(), location(offset + into.remaining()));
       readCopy(m, offset, into);
       return isComplete;
     };
@@ -241,11 +230,8 @@ final class CopiedFile implements BlockFile {
     try {
       await(disk.copies().read(m.node(), id, offset, MemorySegment.ofBuffer(into)));
     } catch (IOException e) {
-      if (Mending.isOfDisk(e)) {
+      if (isOfDisk(e)) {
         throw e; // its disk has answered
-      }
-      if (m.isGone()) {
-        disk.doneWithout().add(m.node());
       }
       throw new CopyAwayException(m.isGone(), e);
     }
@@ -266,7 +252,7 @@ final class CopiedFile implements BlockFile {
       }
       throw e;
     }
-    if (disk.hasAll()) { // else whoever fills it syncs all
+    if (disk.hasAll()) { // otherwise the healer syncs it
       disk.forceOwn(id);
     }
   }
@@ -274,11 +260,6 @@ final class CopiedFile implements BlockFile {
   @Override
   public void readFromDisk(long offset, ByteBuffer into) throws IOException {
     own.readFromDisk(offset, into);
-  }
-
-  @Override
-  public Compared mendCopies(long offset, ByteBuffer good) {
-    return disk.mending().mend(id, own, offset, MemorySegment.ofBuffer(good));
   }
 
   // ---- durable on a majority
@@ -291,23 +272,24 @@ final class CopiedFile implements BlockFile {
     if (taken.isEmpty()) {
       return;
     }
-    Map<NodeId, Long> questions = new HashMap<>();
     boolean done = false;
     try {
       var unused = await(taken.taken(HERE)); // what others lack is copied from here
       Vote vote = new Vote(disk.copies().members());
-      for (NodeId m : vote.others()) {
-        questions.put(m, ask(m, taken, vote));
-      }
-      forceOwn();
+      Completeness.Sync sync = disk.completeness().sync(taken.first(), taken.end(), vote.others());
+      vote.others().forEach(m -> ask(m, taken, vote, sync));
+      forceOwn(sync);
       awaitMajority(taken, vote);
-      disk.coverage().owes(questions);
+      sync.reachedQuorum(); // before the voters are read again: none may leave while others lag
       while (!isMajorityNow(vote)) { // one of them has begun to leave, and takes its copy along
         awaitMajority(taken, vote);
       }
+      disk.syncsWithoutQuorum().set(0);
       done = true;
     } finally {
-      ended(taken, done, questions);
+      if (!done) {
+        putBack(taken);
+      }
     }
   }
 
@@ -358,15 +340,22 @@ final class CopiedFile implements BlockFile {
     boolean isFull = vote.lacksOnlySpace();
     if (pauses >= (isFull ? PAUSES_BEFORE_FULL : PAUSES_BEFORE_BUSY)) {
       LOG.warn("segment={} event=no-quorum members=\"{}\"", name(), vote);
+      if (!isFull) {
+        disk.syncsWithoutQuorum().incrementAndGet();
+      }
       throw new NoQuorumException("too few replicas have synced " + name(), isFull);
     }
   }
 
-  private void forceOwn() throws IOException {
+  private void forceOwn(Completeness.Sync sync) throws IOException {
+    boolean isDurable = false;
     try {
       own.force();
+      isDurable = true;
     } catch (IOException e) {
       throw disk.failed(e);
+    } finally {
+      sync.answered(disk.member().id().node(), isDurable);
     }
   }
 
@@ -374,41 +363,15 @@ final class CopiedFile implements BlockFile {
     seal(messages);
     Stretch taken = unsynced;
     unsynced = new Stretch();
-    syncingFrom = taken.first();
     return taken;
   }
 
-  /**
-   * Who becomes a member now is given what counts as synced; who was one before, and was not asked,
-   * is noted: nobody may fall between.
-   */
-  private synchronized void ended(Stretch taken, boolean done, Map<NodeId, Long> questions) {
-    if (done) {
-      synced.addAll(taken.written());
-      disk.coverage().synced(questions, taken.written());
-    } else {
-      unsynced.addAll(taken);
-    }
-    syncingFrom = Long.MAX_VALUE;
-  }
-
-  /** What lies between synced blocks in front of a location was freed: one range does. */
-  synchronized void coarsen(long settled) {
-    synced.coarsen(1, settled);
-  }
-
-  synchronized void addSyncedTo(Ranges all) {
-    all.addAll(synced);
-  }
-
-  /** Where the first block lies that no sync has covered. */
-  synchronized long unsyncedFrom() {
-    return Math.min(unsynced.first(), syncingFrom);
+  private synchronized void putBack(Stretch taken) {
+    unsynced.addAll(taken);
   }
 
   /** Where a sync is late it still tells whether the member has everything. */
-  private long ask(NodeId member, Stretch taken, Vote vote) {
-    long question = disk.coverage().asked(member, taken.first());
+  private void ask(NodeId member, Stretch taken, Vote vote, Completeness.Sync sync) {
     var unused =
         taken
             .taken(member)
@@ -421,10 +384,9 @@ final class CopiedFile implements BlockFile {
             .whenComplete(
                 (has, failure) -> {
                   boolean all = failure == null && has;
-                  disk.coverage().answered(member, question, taken.written(), all);
+                  sync.answered(member, all);
                   vote.said(member, all);
                 });
-    return question;
   }
 
   private long location(long offset) {
@@ -438,7 +400,8 @@ final class CopiedFile implements BlockFile {
   /** Sends the blocks of this sync again to a member that missed some, and syncs them there. */
   private void resend(NodeId member, Stretch taken, Vote vote) {
     try {
-      vote.said(member, disk.copyOwn(member, taken.written(), () -> !vote.isMajority()));
+      vote.said(
+          member, disk.resend().to(member, id, own, taken.written(), () -> !vote.isMajority()));
     } catch (IOException e) {
       LOG.debug("segment={} member={} event=not-synced cause={}", name(), member, e.getMessage());
       if (e.getCause() instanceof NoSpaceException
@@ -458,6 +421,11 @@ final class CopiedFile implements BlockFile {
       Throwable cause = e.getCause() == null ? e : e.getCause();
       throw new IOException(String.valueOf(cause.getMessage()), cause);
     }
+  }
+
+  /** Whether the member has answered, and its disk is to blame. */
+  static boolean isOfDisk(IOException e) {
+    return e.getCause() instanceof FsException f && f.errno() == Errno.EIO;
   }
 
   // ---- what need not be heard of by all

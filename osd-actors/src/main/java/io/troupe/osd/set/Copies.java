@@ -1,15 +1,16 @@
 package io.troupe.osd.set;
 
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.replica.ByteRange;
+import io.troupe.actors.replica.CheckedCopy;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
-import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
- * What the other members of a set have of its segments, as the master reaches it. Stages fail where
- * there was no answer: then it may have been done, now or later. Thread-safe; nothing blocks.
+ * What the other members of a set have of its segments, as this member reaches it. Stages fail
+ * where there was no answer: then it may have been done, now or later. Thread-safe; nothing blocks.
  */
 public interface Copies {
   /**
@@ -29,6 +30,11 @@ public interface Copies {
    * missing for a moment.
    */
   List<Member> members();
+
+  /** All other nodes that may hold blocks. Unlike {@link #members}, a follower knows them too. */
+  default List<Member> peers() {
+    return members();
+  }
 
   /** Nobody can tell just now who votes: {@link #members} are guessed. */
   int UNKNOWN = -1;
@@ -54,17 +60,14 @@ public interface Copies {
    */
   CompletionStage<Long> sync(NodeId member, int segment);
 
-  /** What the member's copy is known by, see {@link CopyId}. */
-  CompletionStage<Long> identity(NodeId member);
+  /** Asks how far the member's copy is complete. */
+  CompletionStage<MemberReport> report(NodeId member);
 
-  /** What the member's copy says of itself; one of an earlier version says nothing. */
-  CompletionStage<Optional<CopyState>> state(NodeId member);
-
-  /** See {@link CopyState#advance}. */
+  /** Advances the watermark of a member of an older release; see {@link CopyState#advance}. */
   CompletionStage<Void> mark(NodeId member, CopyState seen, CopyState next);
 
-  /** Which segments the member has from a number on, in their order; none: there are no more. */
-  CompletionStage<List<Integer>> segments(NodeId member, int from);
+  /** Has a member that heals itself verify and repair a range of a file's objects. */
+  CompletionStage<CheckedCopy> check(NodeId member, FileId file, long from, long below);
 
   /** Reads as many bytes as there is room for; what is not there reads as zeros. */
   CompletionStage<Void> read(NodeId member, int segment, long offset, MemorySegment into);

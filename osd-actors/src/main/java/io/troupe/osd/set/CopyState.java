@@ -6,9 +6,9 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * What a member's copy of a set says of itself. Its <i>mark</i>, generation and location, is the
- * note {@code mark} beside its segments. So it goes back with them where they are restored from a
- * backup, while their name stays the same, and what the set has noted of them does not go back.
+ * The identity and the watermark of a member's copy. The watermark is the note {@code mark} beside
+ * the segments, so that it goes back with them if they are restored from a backup. The member
+ * advances it, and so does a master of an older release.
  *
  * <pre>
  *                0                8
@@ -53,27 +53,29 @@ public record CopyState(
    * @param seen what the master knows is about that one
    * @throws IOException also where the disk is in another state by now
    */
-  public static synchronized void advance(
-      BlockDisk disk, long incarnation, CopyState seen, CopyState next) throws IOException {
-    if (!of(disk, incarnation).equals(seen)) {
-      throw new IOException("the copy has changed since it was asked");
+  public static void advance(LocalCopy disk, CopyState seen, CopyState next) throws IOException {
+    synchronized (disk.markLock()) {
+      if (!of(disk, disk.incarnation()).equals(seen)) {
+        throw new IOException("the copy has changed since it was asked");
+      }
+      disk.writeNote(
+          NOTE,
+          ByteBuffer.allocate(2 * Long.BYTES)
+              .putLong(next.generation)
+              .putLong(next.completeTo)
+              .array());
     }
-    disk.writeNote(
-        NOTE,
-        ByteBuffer.allocate(2 * Long.BYTES)
-            .putLong(next.generation)
-            .putLong(next.completeTo)
-            .array());
   }
 
-  /** With another mark. */
-  CopyState marked(long nextGeneration, long to) {
-    return new CopyState(copy, incarnation, nextGeneration, Math.max(completeTo, to), takesMarks);
+  /** The next generation, with another watermark. */
+  CopyState marked(long to) {
+    return new CopyState(copy, incarnation, generation + 1, to, takesMarks);
   }
 
-  /** Whether it is that copy, and has not gone back behind that mark. */
+  /** Whether this copy has kept everything that it confirmed in the other state. */
   boolean follows(CopyState before) {
     return copy == before.copy
+        && incarnation == before.incarnation
         && generation >= before.generation
         && completeTo >= before.completeTo;
   }

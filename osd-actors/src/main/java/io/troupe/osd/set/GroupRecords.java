@@ -60,7 +60,7 @@ final class GroupRecords implements Records, Proposal.Log {
         INDICES.stream().map(i -> new GroupRanges.Owned(name(set, i), KeyRange.all())).toList());
   }
 
-  private static String name(int set, String index) {
+  static String name(int set, String index) {
     return "set-" + set + "." + index;
   }
 

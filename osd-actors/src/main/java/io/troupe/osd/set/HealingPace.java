@@ -6,7 +6,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * How fast an OSD gives members what they lack, of all sets that it serves together. That goes in
+ * How fast an OSD fetches the blocks that it lacks, for all of its sets together. That goes in
  * bursts, each of which is synced: a client's sync waits for what the disk has to write before it,
  * so they are small while there are clients, and the disk is theirs in between. Thread-safe; times
  * are those of {@link System#nanoTime}.
@@ -24,12 +24,16 @@ public final class HealingPace {
   /** A burst that took long has waited for somebody who was away, and used no disk. */
   private static final long LONGEST_WORK = TimeUnit.SECONDS.toNanos(1);
 
+  private static final long SOURCE_BUSY_NANOS = TimeUnit.SECONDS.toNanos(2);
+
   private final long bytesPerSecond;
   private final int sharePercent;
   private final Use use;
 
   /** When what was copied so far would have been at that speed. */
   private long freeAt;
+
+  private long sourceBusyUntil;
 
   /**
    * Of an OSD that has copied nothing yet.
@@ -42,15 +46,26 @@ public final class HealingPace {
     this.sharePercent = sharePercent;
     this.use = new Use(uses, TimeUnit.NANOSECONDS.toMillis(now));
     this.freeAt = now;
+    this.sourceBusyUntil = now;
   }
 
   /** One that never rests. */
-  static HealingPace unbounded() {
+  public static HealingPace unbounded() {
     return new HealingPace(Long.MAX_VALUE, 100, () -> 0, System.nanoTime());
   }
 
-  private boolean givesWay(long now) {
-    return sharePercent < 100 && use.isBusy(TimeUnit.NANOSECONDS.toMillis(now));
+  /** Whether clients use this OSD. */
+  boolean isBusy(long now) {
+    return use.isBusy(TimeUnit.NANOSECONDS.toMillis(now));
+  }
+
+  /** Clients use an OSD that this one reads from. It counts like local use for a few seconds. */
+  synchronized void sourceIsBusy(long now) {
+    sourceBusyUntil = now + SOURCE_BUSY_NANOS;
+  }
+
+  private synchronized boolean givesWay(long now) {
+    return sharePercent < 100 && (isBusy(now) || now - sourceBusyUntil < 0);
   }
 
   /** How much is to be copied before the next sync and rest. */

@@ -14,6 +14,7 @@ import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.Reference;
 import io.troupe.actors.stream.Referral;
 import io.troupe.lsm.Store;
+import io.troupe.lsm.StoreException;
 import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.group.GroupStart;
 import io.troupe.lsm.group.GroupStore;
@@ -23,7 +24,6 @@ import io.troupe.osd.persistence.ReplicaJournal;
 import io.troupe.osd.replica.Elsewhere;
 import io.troupe.osd.replica.ReplicaEntity;
 import io.troupe.osd.store.Extract;
-import io.troupe.osd.store.FileBlockDisk;
 import io.troupe.osd.store.ObjectStore;
 import io.troupe.osd.store.Scrubber;
 import io.troupe.osd.store.StoreFailure;
@@ -46,9 +46,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -85,7 +83,6 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
   private static final Duration RESTS = Duration.ofMinutes(1);
 
   private final Path directory;
-  private final NodeId self;
   private final Store records;
   private final ReplicaJournal journal;
   private final Registry registry;
@@ -99,13 +96,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
 
   private final Scrubber scrubber;
   private final ReadSharing sharing;
-  private final HealingPace pace;
-
-  /** Of the copies that this process keeps for others. */
-  private final AtomicLong incarnation = new AtomicLong(ThreadLocalRandom.current().nextLong());
-
-  /** How often this node has left each set: its copy goes with that. */
-  private final Map<Integer, Integer> copies = new ConcurrentHashMap<>();
+  private final LocalMembers members;
 
   private final Map<Integer, Group> groups = new ConcurrentHashMap<>();
 
@@ -134,7 +125,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
    * Of a node with role osd.
    *
    * @param directory for the segments of all sets
-   * @param scrubber checks those that this node serves
+   * @param scrubber checks this node's copies
    * @param sharing by whom readers of what it serves are answered
    */
   public OsdSets(
@@ -151,7 +142,6 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
       ReadSharing sharing,
       HealingPace pace) {
     this.directory = directory;
-    this.self = registry.self();
     this.records = records;
     this.journal = journal;
     this.registry = registry;
@@ -162,7 +152,8 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
     this.blocking = blocking;
     this.scrubber = scrubber;
     this.sharing = sharing;
-    this.pace = pace;
+    this.members =
+        new LocalMembers(directory, records, registry, settings, scrubber, sharing, pace);
   }
 
   /**
@@ -194,47 +185,11 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
    */
   public Behavior<ReplicaCommand> segment(FileId file, Executor reading) {
     Segment s = Segment.of(file);
-    int copy = copies.getOrDefault(s.set(), 0);
     try {
-      return SegmentEntity.create(
-          disk(s.set()),
-          s.id(),
-          blocking,
-          reading,
-          new SegmentEntity.Membership() {
-            @Override
-            public long incarnation() {
-              return incarnation.get();
-            }
-
-            @Override
-            public void used() {
-              scrubber.used();
-            }
-
-            @Override
-            public boolean takes(long load, int bytes) {
-              return sharing.takes(load, bytes, System.nanoTime());
-            }
-
-            @Override
-            public void failed() {
-              incarnation.incrementAndGet();
-            }
-
-            @Override
-            public boolean isCurrent() {
-              return copies.getOrDefault(s.set(), 0) == copy;
-            }
-          },
-          settings.reserveBytes());
+      return members.segment(s, blocking, reading);
     } catch (IOException e) {
       throw new IllegalStateException("no directory for set " + s.set(), e);
     }
-  }
-
-  private FileBlockDisk disk(int set) throws IOException {
-    return FileBlockDisk.in(directory.resolve(Integer.toString(set)));
   }
 
   /** Before this node takes part in any set. */
@@ -365,6 +320,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
   @Override
   public void joined(PartitionId id, Group group) {
     int set = OsdSet.ofLog(id);
+    members.join(set, group, new StreamCopies(set, group, registry, entities, streams));
     groups.put(set, group);
     group.share((node, member) -> share(set, node, member));
     group.bytes(() -> serving(set).map(ServedSet::bytes).orElse(0L));
@@ -413,7 +369,8 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
       return;
     }
     handingOver.remove(set); // it came back, since nobody has taken it
-    if (System.nanoTime() - failedAt.getOrDefault(set, Long.MIN_VALUE / 2) < RESTS.toNanos()) {
+    if (System.nanoTime() - failedAt.getOrDefault(set, Long.MIN_VALUE / 2) < RESTS.toNanos()
+        || members.isStalled(set)) {
       group.stepDown();
       return;
     }
@@ -492,11 +449,10 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
       ServedSet serving =
           new ServedSet(
               set,
-              self,
               group,
               records,
               journal,
-              disk(set),
+              members.member(set),
               new StreamCopies(set, group, registry, entities, streams),
               new ObjectStore.Sizes(
                   settings.segmentBytes(),
@@ -508,13 +464,12 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
               (file, message) -> entities.tellHere(OsdId.ofSet(set), file, message),
               why -> failed(set, why),
               () -> blocking.execute(() -> locked(set, () -> over(set))),
-              scrubber,
-              pace);
+              scrubber);
       serving.tellRanksWhen(() -> registry.view().protocol() >= Protocol.REWRITES);
       serving.stageSyncsWhen(() -> registry.view().protocol() >= Protocol.BULK_TRANSFERS);
       served.put(set, serving);
       LOG.info("set={} epoch={} event=serves", set, serving.tenure().epoch().number());
-    } catch (IOException e) {
+    } catch (IOException | StoreException e) {
       LOG.warn("set={} event=not-served cause=\"{}\"", set, e.getMessage());
       group.stepDown(); // somebody else may do better
     } catch (RuntimeException | Error e) {
@@ -529,19 +484,17 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
   public void left(PartitionId id) {
     int set = OsdSet.ofLog(id);
     groups.remove(set);
-    copies.merge(set, 1, Integer::sum);
-    incarnation.incrementAndGet(); // what was written to that copy is not in the next one
     ServedSet before = served.remove(set);
     if (before != null) {
       before.tenure().end();
       blocking.execute(before::close);
     }
-    try {
-      disk(set).deleteAll();
-    } catch (IOException e) {
-      LOG.warn("set={} event=copy-not-deleted cause=\"{}\"", set, e.getMessage());
-    }
-    copies.merge(set, 1, Integer::sum); // somebody may have asked for it while it was deleted
+    members.leave(set);
+  }
+
+  /** Why this node cannot keep its copies, if it cannot. */
+  public Optional<String> storageFault() {
+    return members.fault();
   }
 
   /** Gives up what it serves, in order: nothing that was acknowledged is lost. Once. */
@@ -581,6 +534,7 @@ public final class OsdSets implements Memberships.Content, AutoCloseable {
   @Override
   public void close() {
     handOver();
+    members.close();
     streams.close();
   }
 }

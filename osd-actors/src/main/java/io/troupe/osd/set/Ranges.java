@@ -1,11 +1,7 @@
 package io.troupe.osd.set;
 
-import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.IntPredicate;
 
 /**
  * A set of numbers, as ranges; those that meet become one. Blocks are handed out one behind the
@@ -63,63 +59,12 @@ final class Ranges {
     }
   }
 
-  /** The lowest numbers, so many ranges or numbers at most. */
-  Ranges first(int ranges, long numbers) {
-    Ranges some = new Ranges();
-    long left = numbers;
-    for (Map.Entry<Long, Long> e : all.entrySet()) {
-      if (left == 0 || some.all.size() == ranges) {
-        break;
-      }
-      long n = Math.min(left, e.getValue() - e.getKey());
-      some.all.put(e.getKey(), e.getKey() + n);
-      left -= n;
-    }
-    return some;
-  }
-
-  /**
-   * Of locations: closes gaps, the smallest first, until so many ranges are left. Those between
-   * segments stay.
-   *
-   * @param settled so do those that reach behind this: blocks in them may be being written, and
-   *     whoever copied one could put a part of it in the place of the whole
-   * @return where the lowest of them began; {@link Long#MAX_VALUE} where none was closed
-   */
-  long coarsen(int most, long settled) {
-    if (all.size() <= most) {
-      return Long.MAX_VALUE;
-    }
-    record Gap(long from, long below) {}
-    List<Gap> gaps = new ArrayList<>();
-    long end = -1;
-    for (Map.Entry<Long, Long> e : all.headMap(settled, true).entrySet()) {
-      if (end >= 0 && segment(end) == segment(e.getKey())) {
-        gaps.add(new Gap(end, e.getKey()));
-      }
-      end = e.getValue();
-    }
-    gaps.sort(Comparator.comparingLong(g -> g.below() - g.from()));
-    List<Gap> closed = gaps.stream().limit(all.size() - most).toList();
-    closed.forEach(g -> add(g.from(), g.below()));
-    return closed.stream().mapToLong(Gap::from).min().orElse(Long.MAX_VALUE);
-  }
-
-  /** Of locations: drops those in other segments. */
-  void retain(IntPredicate segments) {
-    all.keySet().removeIf(from -> !segments.test(segment(from)));
-  }
-
   static int segment(long location) {
     return (int) (location >>> 32);
   }
 
   int size() {
     return all.size();
-  }
-
-  void removeAll(Ranges others) {
-    others.all.forEach(this::remove);
   }
 
   void addAll(Ranges others) {
@@ -133,6 +78,23 @@ final class Ranges {
   /** The lowest number; {@link Long#MAX_VALUE} where there is none. */
   long first() {
     return all.isEmpty() ? Long.MAX_VALUE : all.firstKey();
+  }
+
+  /** The number after the highest; 0 where there is none. */
+  long end() {
+    return all.isEmpty() ? 0 : all.lastEntry().getValue();
+  }
+
+  boolean covers(long from, long below) {
+    Map.Entry<Long, Long> range = all.floorEntry(from);
+    return range != null && range.getValue() >= below;
+  }
+
+  /** Drops the lowest ranges until at most so many are left. */
+  void limit(int ranges) {
+    while (all.size() > ranges) {
+      all.pollFirstEntry();
+    }
   }
 
   <E extends Exception> void forEach(Visitor<E> visitor) throws E {

@@ -3,6 +3,7 @@ package io.troupe.osd.set;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.replica.CheckedCopy;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.replica.Synced;
@@ -12,7 +13,6 @@ import io.troupe.actors.stream.Referral;
 import io.troupe.osd.replica.ObjectTask;
 import io.troupe.osd.replica.ReplicaEntity;
 import io.troupe.osd.replica.Scratch;
-import io.troupe.osd.store.BlockDisk;
 import io.troupe.osd.store.BlockFile;
 import io.troupe.osd.store.Space;
 import io.troupe.osd.store.StoreFailure;
@@ -43,7 +43,8 @@ final class SegmentEntity {
 
   /**
    * There is no such segment: who is asked for it tells about the copy as a whole. It reads as the
-   * {@link CopyState}; two of them that are written to it advance the mark.
+   * {@link MemberReport}. A master of an older release writes two {@link CopyState}s to it to
+   * advance the watermark.
    */
   static final int NONE = 0;
 
@@ -59,8 +60,8 @@ final class SegmentEntity {
 
   /** What this node has to do with the set. */
   interface Membership {
-    /** Of copies of this process: what was written before it began may be lost. */
-    long incarnation();
+    /** See {@link SetMember#report}. */
+    MemberReport report() throws IOException;
 
     /** Somebody writes, or a client reads: others leave the disk to them. */
     void used();
@@ -68,15 +69,12 @@ final class SegmentEntity {
     /** Whether to read for a client whom one with so much to do has sent. */
     boolean takes(long load, int bytes);
 
-    /** A sync has failed: nothing that was written before it may be taken for synced later. */
-    void failed();
-
-    /** Whether the copy is still the one that the entity was made for. */
-    boolean isCurrent();
+    /** Verifies and repairs objects; blocks. */
+    Result<CheckedCopy> check(ReplicaCommand.CheckCopy request);
   }
 
   private final ActorContext<ReplicaCommand> context;
-  private final BlockDisk disk;
+  private final LocalCopy disk;
   private final int id;
   private final long copy;
 
@@ -106,7 +104,7 @@ final class SegmentEntity {
 
   private SegmentEntity(
       ActorContext<ReplicaCommand> context,
-      BlockDisk disk,
+      LocalCopy disk,
       int id,
       long copy,
       @Nullable BlockFile file,
@@ -123,7 +121,7 @@ final class SegmentEntity {
     this.reading = reading;
     this.membership = membership;
     this.space = space;
-    this.incarnation = membership.incarnation();
+    this.incarnation = disk.incarnation();
   }
 
   /**
@@ -135,7 +133,7 @@ final class SegmentEntity {
    * @param reserveBytes see {@link Space}
    */
   static Behavior<ReplicaCommand> create(
-      BlockDisk disk,
+      LocalCopy disk,
       int id,
       Executor syncing,
       Executor reading,
@@ -145,7 +143,7 @@ final class SegmentEntity {
         context -> {
           try {
             Space space = new Space(disk, reserveBytes);
-            BlockFile file = disk.list().contains(id) ? disk.open(id) : null;
+            BlockFile file = disk.has(id) ? disk.open(id) : null;
             SegmentEntity entity =
                 new SegmentEntity(
                     context, disk, id, CopyId.of(disk), file, syncing, reading, membership, space);
@@ -168,26 +166,25 @@ final class SegmentEntity {
   }
 
   private Behavior<ReplicaCommand> receive(ReplicaCommand command) {
-    if (!membership.isCurrent()) {
+    if (disk.isRetired()) {
       ReplicaEntity.refuse(command, Errno.EBUSY, "this copy is no more");
       return Behaviors.stopped();
     }
-    if (command instanceof ObjectTask t && t.request().referral().isPresent()) {
-      readForClient(t, t.request().referral().get());
-      return Behaviors.same();
-    }
-    if (command instanceof ObjectTask t && id == NONE) {
+    if (command instanceof ObjectTask t && id == NONE && t.request().referral().isEmpty()) {
       syncing.execute(() -> aboutCopy(t));
       return Behaviors.same();
     }
     if (file == null
         && (command instanceof ObjectTask || !(command instanceof ReplicaCommand.Local))) {
       try {
-        // This node may have served the set meanwhile, and begun it.
-        file = disk.list().contains(id) ? disk.open(id) : disk.create(id);
+        file = open(command).orElse(null);
       } catch (IOException e) {
         return notOpened(context, id, command, e);
       }
+    }
+    if (command instanceof ObjectTask t && t.request().referral().isPresent()) {
+      readForClient(t, t.request().referral().get());
+      return Behaviors.same();
     }
     switch (command) {
       case ObjectTask t -> transfer(t);
@@ -200,6 +197,8 @@ final class SegmentEntity {
         return stopping && syncs.isEmpty() ? Behaviors.stopped() : Behaviors.same();
       }
       case ReplicaCommand.Free f -> free(f);
+      case ReplicaCommand.CheckCopy c ->
+          syncing.execute(() -> c.replyTo().tell(membership.check(c)));
       case ReplicaCommand.Delete d -> {
         d.replyTo().tell(delete());
         return Behaviors.stopped();
@@ -226,16 +225,26 @@ final class SegmentEntity {
     return Behaviors.same();
   }
 
+  /** The healer may have created the segment meanwhile. A read must not revive a deleted one. */
+  private Optional<BlockFile> open(ReplicaCommand command) throws IOException {
+    boolean creates =
+        command instanceof ReplicaCommand.Sync
+            || (command instanceof ObjectTask t
+                && t.request().kind() == ObjectRequest.Kind.WRITE
+                && t.request().referral().isEmpty());
+    return creates || disk.has(id) ? Optional.of(disk.openOrCreate(id)) : Optional.empty();
+  }
+
   /** A mark takes of the reserve: a member that is full is to go on counting as complete. */
   private void aboutCopy(ObjectTask task) {
     if (!task.answer().begin()) {
       return;
     }
-    long now = membership.incarnation();
+    long now = disk.incarnation();
     try {
       if (task.request().kind() == ObjectRequest.Kind.READ) {
         ByteBuffer state = ByteBuffer.allocate(CopiedFile.BLOCK);
-        CopyState.of(disk, now).encode(state);
+        membership.report().encode(state);
         int length = Math.min(state.capacity(), task.request().lengthBytes());
         task.answer().ok(MemorySegment.ofArray(state.array()).asSlice(0, length), now);
         return;
@@ -247,14 +256,14 @@ final class SegmentEntity {
         task.answer().failed(Errno.EINVAL, "this is no mark");
         return;
       }
-      CopyState.advance(disk, now, seen.get(), marked.get());
+      CopyState.advance(disk, seen.get(), marked.get());
       task.answer().ok(MemorySegment.NULL, now);
     } catch (IOException e) {
       task.answer().failed(Errno.EIO, String.valueOf(e.getMessage()));
     }
   }
 
-  /** Which segments there are, as objects of one block each. */
+  /** Which segments there are, as objects of one block each; for a master of an older release. */
   private Result<ReplicaExtents> segments(long from) {
     try {
       List<ReplicaExtents.Extent> found =
@@ -277,7 +286,7 @@ final class SegmentEntity {
     ReplicaEntity.refuse(command, Errno.EINVAL, "this is a segment, no file");
   }
 
-  /** There is one as soon as anybody but a client has asked for anything. */
+  /** There is one after the first write or sync. */
   private BlockFile file() {
     return Objects.requireNonNull(file);
   }
@@ -328,7 +337,9 @@ final class SegmentEntity {
       } else {
         try (Arena arena = Arena.ofConfined()) {
           MemorySegment bytes = arena.allocate(r.lengthBytes());
-          file().readFromDisk(offset, bytes.asByteBuffer());
+          if (file != null) {
+            file.readFromDisk(offset, bytes.asByteBuffer());
+          }
           task.answer().ok(bytes, incarnation);
         }
       }
@@ -374,7 +385,6 @@ final class SegmentEntity {
           try {
             there.force();
           } catch (IOException e) {
-            membership.failed(); // here, since the entity may be gone by now
             failure = Optional.of(String.valueOf(e.getMessage()));
           }
           self.tell(new Forced(failure));
@@ -383,7 +393,7 @@ final class SegmentEntity {
 
   private void forced(Optional<String> failure) {
     if (failure.isPresent()) {
-      incarnation = membership.incarnation();
+      incarnation = disk.incarnation();
     }
     Result<Synced> result =
         failure
@@ -396,7 +406,9 @@ final class SegmentEntity {
 
   private void free(ReplicaCommand.Free f) {
     try {
-      file().punch(f.ranges());
+      if (file != null) {
+        file.punch(f.ranges());
+      }
     } catch (IOException e) {
       context.getLog().warn("segment={} event=punch-failed cause=\"{}\"", id, e.getMessage());
     }

@@ -12,7 +12,6 @@ import io.troupe.lsm.StoreException;
 import io.troupe.lsm.replicated.MemberId;
 import io.troupe.osd.persistence.ReplicaJournal;
 import io.troupe.osd.replica.ReplicaEntity;
-import io.troupe.osd.store.BlockDisk;
 import io.troupe.osd.store.Extract;
 import io.troupe.osd.store.FileObjects;
 import io.troupe.osd.store.ObjectStore;
@@ -44,8 +43,8 @@ final class ServedSet {
   private static final Duration PAUSE = Duration.ofMillis(50);
   private static final Duration STEP = Duration.ofSeconds(1);
 
-  /** Somebody cannot be filled just now. */
-  private static final Duration AGAIN = Duration.ofSeconds(5);
+  /** If this node is elected again after it stepped down, it serves at least this long. */
+  private static final Duration STEP_DOWN_INTERVAL = Duration.ofSeconds(10);
 
   /** Who is left to be cleared is woken so often. */
   private static final Duration WAKE_INTERVAL = Duration.ofSeconds(10);
@@ -72,7 +71,8 @@ final class ServedSet {
   private final ObjectStore store;
   private final CopiedDisk disk;
   private final Scrubber scrubber;
-  private final Refill refill;
+  private final SetMonitor monitor;
+  private final Group group;
 
   /** Tells the entity of a file. */
   private final BiConsumer<FileId, ReplicaCommand.Local> entities;
@@ -84,8 +84,7 @@ final class ServedSet {
   /** When its files were counted last. Of who reports to the directory. */
   private long countedAt = servedSince - COUNT_INTERVAL.toNanos();
 
-  /** Somebody is given the last of what he lacks, though nobody looks after the copies any more. */
-  private volatile boolean isHandingOver;
+  private long steppedDownAt = servedSince - STEP_DOWN_INTERVAL.toNanos();
 
   private final Thread keeper;
   private long wokenAt = System.nanoTime();
@@ -107,36 +106,34 @@ final class ServedSet {
    */
   ServedSet(
       int set,
-      NodeId self,
       Group group,
       Store records,
       ReplicaJournal journal,
-      BlockDisk disk,
+      SetMember member,
       Copies copies,
       ObjectStore.Sizes sizes,
       BiConsumer<FileId, ReplicaCommand.Local> entities,
       Consumer<IOException> fails,
       Runnable over,
-      Scrubber scrubber,
-      HealingPace pace)
+      Scrubber scrubber)
       throws IOException {
     this.set = set;
+    this.group = group;
     this.over = over;
     this.entities = entities;
     this.tenure = new SetTenure("set " + set, group);
     this.own = ByteBuffer.allocate(Long.BYTES).putLong(0, new SecureRandom().nextLong()).array();
     Records all = journal.ofSet(set, new GroupRecords(set, records, group, tenure));
-    this.notes = new SetNotes(all);
-    CopiedDisk copied = new CopiedDisk(disk, copies, notes, PAUSE, () -> !tenure.isOver(), fails);
+    this.notes = new SetNotes(member.watched(all, () -> false));
+    CopiedDisk copied = new CopiedDisk(member, copies, notes, PAUSE, () -> !tenure.isOver(), fails);
     this.disk = copied;
-    copied.healAt(pace);
     try {
       notes.write(SERVER, Optional.of(own));
-      this.store = ObjectStore.open(OsdId.ofSet(set), all, copied, sizes);
+      this.store = ObjectStore.open(OsdId.ofSet(set), copied.watched(all), copied, sizes);
     } catch (StoreException e) {
       throw new IOException("set " + set + " cannot be opened: " + e.getMessage(), e);
     }
-    this.refill = new Refill(self, copied, store.blocks(), this::goesOn);
+    this.monitor = new SetMonitor(copied, store);
     this.scrubber = scrubber;
     scrubber.add(store);
     this.keeper = Thread.ofPlatform().name("osd-set-" + set).daemon().start(this::keep);
@@ -147,7 +144,6 @@ final class ServedSet {
     return servedSince;
   }
 
-  /** Asked all the time by whoever copies, which may take hours. */
   private boolean goesOn() {
     if (tenure.serves()) {
       lapsedAt = 0;
@@ -156,7 +152,7 @@ final class ServedSet {
     } else if (System.nanoTime() - lapsedAt > SetTenure.GONE.toNanos()) {
       tenure.end(); // who waits for it is to ask the one that serves now
     }
-    return (closing.getCount() > 0 || isHandingOver) && !tenure.isOver();
+    return closing.getCount() > 0 && !tenure.isOver();
   }
 
   /** See {@link Ranking#tellWhen}. */
@@ -232,12 +228,12 @@ final class ServedSet {
 
   /** How much of the blocks a member has, in percent; with all others may go. */
   int share(NodeId node, MemberId member) {
-    return refill.share(node, member);
+    return monitor.share(node, member);
   }
 
   /** What each copy takes, at least 1; 0 while that is not known yet. */
   long bytes() {
-    return store.isCounted() ? Math.max(1, store.blocks().bytes()) : 0;
+    return store.isCounted() ? Math.max(1, store.allocations().bytes()) : 0;
   }
 
   /**
@@ -255,11 +251,11 @@ final class ServedSet {
   }
 
   boolean isComplete(NodeId member) {
-    return refill.isComplete(member);
+    return monitor.isComplete(member);
   }
 
   private void keep() {
-    Duration pause = STEP;
+    Duration pause = Duration.ZERO;
     try {
       while (!closing.await(pause.toMillis(), TimeUnit.MILLISECONDS) && goesOn()) {
         pause = STEP;
@@ -287,16 +283,30 @@ final class ServedSet {
   /** Returns how long to wait for the next one. */
   private Duration step() {
     try {
-      if (refill.step()) {
-        return STEP;
+      monitor.step();
+      if (System.nanoTime() - steppedDownAt >= STEP_DOWN_INTERVAL.toNanos()) {
+        monitor.reasonToStepDown().ifPresent(this::stepDown);
       }
-      return refill.isBusy() ? Duration.ZERO : AGAIN;
-    } catch (IOException | StoreException e) {
-      LOG.debug("set={} event=not-filled cause=\"{}\"", set, e.getMessage());
-      return AGAIN;
-    } catch (RuntimeException | OutOfMemoryError e) { // without this thread nobody is ever filled
-      LOG.error("set={} event=not-filled", set, e);
-      return AGAIN;
+      return monitor.healLegacyMembers().orElse(STEP);
+    } catch (RuntimeException | OutOfMemoryError e) { // without this thread no member heals
+      LOG.error("set={} event=monitor-failed", set, e);
+      return STEP;
+    }
+  }
+
+  private void stepDown(String reason) {
+    LOG.warn("set={} event=steps-down cause=\"{}\"", set, reason);
+    steppedDownAt = System.nanoTime();
+    group.stepDown();
+  }
+
+  /** Lets the next master fetch what it missed of the last writes. */
+  private void awaitComplete(NodeId next) throws InterruptedException {
+    long end = System.nanoTime() + HAND_OVER_LIMIT.toNanos();
+    while (!monitor.isComplete(next) && !tenure.isOver() && System.nanoTime() - end < 0) {
+      monitor.step();
+      var unused = monitor.healLegacyMembers();
+      Thread.sleep(PAUSE);
     }
   }
 
@@ -342,9 +352,7 @@ final class ServedSet {
       boolean unbroken = store.close(CLOSE_LIMIT, tenure::end);
       LOG.info("set={} event=closed unbroken={}", set, unbroken);
       if (next.isPresent() && !keeper.isAlive()) {
-        isHandingOver = true;
-        disk.hurry();
-        refill.complete(next.get(), HAND_OVER_LIMIT);
+        awaitComplete(next.get());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -352,6 +360,7 @@ final class ServedSet {
       LOG.debug("set={} event=close-failed cause=\"{}\"", set, e.getMessage());
     } finally {
       tenure.end();
+      disk.member().served(monitor);
     }
   }
 }

@@ -3,16 +3,12 @@ package io.troupe.osd.set;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.troupe.actors.carry.CarryingThread;
-import io.troupe.lsm.Cursor;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Index;
-import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.StoreException;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.osd.store.Records;
 import java.io.IOException;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 
@@ -35,19 +31,6 @@ final class SetNotes implements CopiedDisk.Notes {
     } catch (StoreException e) {
       throw new IOException("the note \"" + note + "\" cannot be read: " + e.getMessage(), e);
     }
-  }
-
-  @Override
-  public List<String> all(String prefix) throws IOException {
-    List<String> names = new ArrayList<>();
-    try (Cursor c = records.cursor(index, KeyRange.prefix(prefix.getBytes(UTF_8)))) {
-      while (c.next()) {
-        names.add(new String(c.key(), UTF_8));
-      }
-    } catch (StoreException e) {
-      throw new IOException("the notes cannot be read: " + e.getMessage(), e);
-    }
-    return names;
   }
 
   @Override

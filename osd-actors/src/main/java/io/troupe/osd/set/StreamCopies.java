@@ -2,21 +2,24 @@ package io.troupe.osd.set;
 
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.MemberStatus;
+import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.StreamEndpoint;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ByteRange;
+import io.troupe.actors.replica.CheckedCopy;
 import io.troupe.actors.replica.ReplicaCommand;
-import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.replica.Synced;
 import io.troupe.actors.stream.ObjectRequest;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.Transfer;
+import io.troupe.lsm.StoreException;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.Registry;
 import io.troupe.sharding.group.Group;
@@ -31,6 +34,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 
 /** Reaches the other members of a set by the object streams, as clients reach OSDs. */
 final class StreamCopies implements Copies {
@@ -206,17 +210,18 @@ final class StreamCopies implements Copies {
     return tracked(member, synced(member, segment, SYNC_LIMIT).thenApply(Synced::incarnation));
   }
 
+  /** A release without watermarks reads zeros there, and tells its copy's id with a sync. */
   @Override
-  public CompletionStage<Long> identity(NodeId member) {
-    return synced(member, SegmentEntity.NONE, PATIENCE).thenApply(Synced::boot);
-  }
-
-  /** An earlier version reads zeros there. */
-  @Override
-  public CompletionStage<Optional<CopyState>> state(NodeId member) {
+  public CompletionStage<MemberReport> report(NodeId member) {
     ByteBuffer block = ByteBuffer.allocate(CopiedFile.BLOCK);
     return read(member, SegmentEntity.NONE, 0, MemorySegment.ofBuffer(block))
-        .thenApply(done -> CopyState.decode(block));
+        .thenApply(done -> MemberReport.decode(block))
+        .thenCompose(
+            report ->
+                report.isPresent()
+                    ? CompletableFuture.completedFuture(report.get())
+                    : synced(member, SegmentEntity.NONE, PATIENCE)
+                        .thenApply(s -> MemberReport.ofOldRelease(CopyState.unmarked(s.boot()))));
   }
 
   @Override
@@ -226,20 +231,42 @@ final class StreamCopies implements Copies {
         .thenAccept(incarnation -> {});
   }
 
-  /** An earlier version refuses that, and keeps what it was not told to delete. */
   @Override
-  public CompletionStage<List<Integer>> segments(NodeId member, int from) {
-    CompletionStage<Result<ReplicaExtents>> answer =
-        entities.ask(
-            OsdId.of(member),
-            new Segment(set, SegmentEntity.NONE).file(),
-            replyTo -> new ReplicaCommand.FindExtents(from, replyTo),
-            PATIENCE);
-    return answer.thenApply(
-        result ->
-            heard(member, result).extents().stream()
-                .map(e -> Math.toIntExact(e.object()))
-                .toList());
+  public CompletionStage<CheckedCopy> check(NodeId member, FileId file, long from, long below) {
+    CompletionStage<Result<CheckedCopy>> answer =
+        group
+            .applied()
+            .toCompletableFuture()
+            .orTimeout(SYNC_LIMIT.toSeconds(), TimeUnit.SECONDS)
+            .thenCompose(
+                position ->
+                    entities.ask(
+                        OsdId.of(member),
+                        new Segment(set, SegmentEntity.NONE).file(),
+                        replyTo ->
+                            new ReplicaCommand.CheckCopy(file, from, below, position, replyTo),
+                        SYNC_LIMIT));
+    return answer.thenApply(Result::orThrow);
+  }
+
+  @Override
+  public List<Member> peers() {
+    DirectoryView view = registry.view();
+    OsdSet listed =
+        view.set(set)
+            .orElseThrow(
+                () ->
+                    new StoreException(
+                        StoreException.Kind.OVERLOADED, "the DIR does not list set " + set));
+    return listed.keepers().keepers().stream()
+        .filter(n -> !n.equals(registry.self()) && !listed.witnesses().contains(n))
+        .map(
+            n -> {
+              boolean isWanted = listed.keepers().wanted().contains(n);
+              return new Member(
+                  n, false, isThere(view, n), isWanted, !isWanted && view.isLost(set, n));
+            })
+        .toList();
   }
 
   private CompletionStage<Synced> synced(NodeId member, int segment, Duration limit) {

@@ -111,6 +111,11 @@ final class Stretch {
     return written.first();
   }
 
+  /** The location after the last that was written to. */
+  synchronized long end() {
+    return written.end();
+  }
+
   /** A copy of all locations that were written to. */
   synchronized Ranges written() {
     Ranges copy = new Ranges();

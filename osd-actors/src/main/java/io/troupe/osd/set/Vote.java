@@ -62,7 +62,9 @@ final class Vote {
 
   /** Those of whom something has to be done before they have it. */
   synchronized List<NodeId> lacking() {
-    return others().stream().filter(m -> said.get(m) == Said.LACKS || said.get(m) == Said.FULL).toList();
+    return others().stream()
+        .filter(m -> said.get(m) == Said.LACKS || said.get(m) == Said.FULL)
+        .toList();
   }
 
   synchronized boolean isMajority() {

@@ -1,5 +1,7 @@
 package io.troupe.osd.store;
 
+import io.troupe.actors.id.FileId;
+import io.troupe.actors.replica.CheckedCopy;
 import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
@@ -23,6 +25,21 @@ public interface BlockDisk {
     return true;
   }
 
+  /** The view by which this node heals its copy, if the disk belongs to a replica set. */
+  default Optional<StoredCopy> memberCopy() {
+    return Optional.empty();
+  }
+
+  /**
+   * Has the other members verify and repair a range of a file's objects.
+   *
+   * @param objects how many objects the range holds
+   * @param lost how many of them are known to be damaged in all copies
+   */
+  default CheckedCopy checkCopies(FileId file, long from, long below, int objects, int lost) {
+    return CheckedCopy.NONE;
+  }
+
   /** Whether a block may be written again that no index knows. */
   default boolean overwrites() {
     return true;
@@ -44,6 +61,14 @@ public interface BlockDisk {
   BlockFile create(int id) throws IOException;
 
   BlockFile open(int id) throws IOException;
+
+  default boolean has(int id) throws IOException {
+    return list().contains(id);
+  }
+
+  default BlockFile openOrCreate(int id) throws IOException {
+    return has(id) ? open(id) : create(id);
+  }
 
   /** A segment that {@link #list} did not name, where others may have what it holds. */
   default Optional<BlockFile> find(int id) throws IOException {

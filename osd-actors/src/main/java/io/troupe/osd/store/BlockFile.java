@@ -57,24 +57,6 @@ public interface BlockFile extends Closeable {
     write(offset, good);
   }
 
-  /**
-   * What has come of a look at the other copies.
-   *
-   * @param mended how many were wrong, and are right now
-   * @param unknown how many may be wrong: away, still being filled, or not to be mended
-   */
-  record Compared(int mended, int unknown) {}
-
-  /**
-   * Reads all other copies that can be asked and should have this, and puts right those that have
-   * not.
-   *
-   * @param good what is to be there, in whole blocks
-   */
-  default Compared mendCopies(long offset, ByteBuffer good) {
-    return new Compared(0, 0);
-  }
-
   /** Makes the contents durable. A failure is final: nobody knows then what is on the disk. */
   void force() throws IOException;
 

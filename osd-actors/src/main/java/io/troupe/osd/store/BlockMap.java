@@ -301,6 +301,11 @@ final class BlockMap {
     return checksums[block] == ZeroBlocks.CHECKSUM;
   }
 
+  /** Whether zeros in the place of this block would be {@link Match#UNPROVEN}. */
+  boolean isAmbiguous(int block) {
+    return hasChecksumOfZeros(block) && zeroBlocks.kindOf(block) == ZeroBlocks.Kind.UNKNOWN;
+  }
+
   boolean isFresh(int block) {
     return block < fresh.length && fresh[block];
   }

@@ -27,7 +27,8 @@ final class BlockRecovery {
   /** For each block, how many other members returned unproven zeros. */
   private final int[] zeroVotes;
 
-  private boolean needsRepair;
+  /** Settled blocks that differ from the local copy. */
+  private final BitSet repaired = new BitSet();
 
   /**
    * Starts with no block settled.
@@ -59,7 +60,7 @@ final class BlockRecovery {
         case YES -> {
           block(result, k).copyFrom(block(copy, k));
           unsettled.clear(k);
-          needsRepair = true;
+          repaired.set(k);
         }
         case UNPROVEN -> {
           zeroVotes[k]++;
@@ -79,7 +80,7 @@ final class BlockRecovery {
       if (isUnanimous || confirmedZeros.get(k)) {
         block(result, k).fill((byte) 0);
         unsettled.clear(k);
-        needsRepair |= !localZeros.get(k);
+        repaired.set(k, !localZeros.get(k));
       }
     }
   }
@@ -90,7 +91,15 @@ final class BlockRecovery {
 
   /** Whether the result differs from the local copy. */
   boolean needsRepair() {
-    return needsRepair;
+    return !repaired.isEmpty();
+  }
+
+  BitSet repaired() {
+    return repaired;
+  }
+
+  BitSet unsettled() {
+    return unsettled;
   }
 
   private static MemorySegment block(MemorySegment run, int index) {

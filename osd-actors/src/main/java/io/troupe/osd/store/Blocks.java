@@ -58,7 +58,7 @@ record Blocks(ObjectStore store, FileId file) {
       }
       int n = map.run(block, blocks - i);
       Optional<Damage> damage =
-          readStored(object, map, block, into.asSlice((long) i * BLOCK, (long) n * BLOCK), false);
+          readStored(object, map, block, into.asSlice((long) i * BLOCK, (long) n * BLOCK));
       if (damage.isPresent()) {
         throw damage.get().others() == Others.ALL_BAD
             ? damaged(object, map.location(block), damage.get())
@@ -95,10 +95,9 @@ record Blocks(ObjectStore store, FileId file) {
    * Reads blocks that lie behind each other in a segment, and says nothing of what no copy has.
    *
    * @param into as large as they are
-   * @param here this node's own copy has to be right then, too
    */
-  private Optional<Damage> readStored(
-      long object, BlockMap map, int first, MemorySegment into, boolean here) throws StoreFailure {
+  private Optional<Damage> readStored(long object, BlockMap map, int first, MemorySegment into)
+      throws StoreFailure {
     long location = map.location(first);
     Segment segment = store.segments().of(BlockMap.segmentOf(location));
     int bad = 0;
@@ -126,9 +125,7 @@ record Blocks(ObjectStore store, FileId file) {
       segment.mend(BlockMap.blockOf(location), into);
       tellOfMending(object, location + bad, how);
     } catch (IOException e) {
-      if (here) {
-        throw failed(segment, e);
-      } // else what is to be read is there
+      LOG.debug("segment={} event=not-mended cause={}", segment.name(), e.getMessage());
     }
     return Optional.empty();
   }
@@ -138,38 +135,6 @@ record Blocks(ObjectStore store, FileId file) {
     if (store.hasAll()) {
       store.mended(1);
       store.faults().tellOfMending(name(object), place(location), how);
-    }
-  }
-
-  /**
-   * Reads blocks that lie behind each other in a segment, and puts right what is wrong here.
-   *
-   * @return what is not as it was written
-   */
-  Optional<Damage> check(long object, BlockMap map, int first, MemorySegment into)
-      throws StoreFailure {
-    return readStored(object, map, first, into, true);
-  }
-
-  /**
-   * Whether blocks that lie behind each other in a segment are here, as they were written.
-   *
-   * @param into has them then
-   * @param fromDisk see {@link BlockFile#readFromDisk}
-   */
-  boolean isRight(BlockMap map, int first, MemorySegment into, boolean fromDisk)
-      throws StoreFailure {
-    long location = map.location(first);
-    Segment segment = store.segments().of(BlockMap.segmentOf(location));
-    try {
-      if (fromDisk) {
-        segment.readFromDisk(BlockMap.blockOf(location), into);
-      } else {
-        segment.read(BlockMap.blockOf(location), into);
-      }
-      return firstBad(map, first, into) * (long) BLOCK == into.byteSize();
-    } catch (IOException e) {
-      return false;
     }
   }
 

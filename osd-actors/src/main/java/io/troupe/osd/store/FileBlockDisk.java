@@ -5,7 +5,9 @@ import io.troupe.lsm.disk.DiskFile;
 import io.troupe.lsm.disk.FileDisk;
 import io.troupe.lsm.disk.WholeFile;
 import java.io.IOException;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -41,9 +43,7 @@ public final class FileBlockDisk implements BlockDisk {
 
   @Override
   public Optional<byte[]> readNote(String note) throws IOException {
-    return disk.list().contains(note)
-        ? Optional.of(WholeFile.read(disk, note).array())
-        : Optional.empty();
+    return exists(note) ? Optional.of(WholeFile.read(disk, note).array()) : Optional.empty();
   }
 
   @Override
@@ -53,7 +53,7 @@ public final class FileBlockDisk implements BlockDisk {
 
   @Override
   public void removeNote(String note) throws IOException {
-    if (disk.list().contains(note)) {
+    if (exists(note)) {
       disk.delete(note);
       disk.sync();
     }
@@ -61,6 +61,16 @@ public final class FileBlockDisk implements BlockDisk {
 
   private static String file(int id) {
     return (PREFIX + "%08d").formatted(id);
+  }
+
+  @Override
+  public boolean has(int id) {
+    return exists(file(id));
+  }
+
+  /** True if the disk cannot tell, so that the next access reports its error. */
+  private boolean exists(String name) {
+    return !Files.notExists(directory.resolve(name));
   }
 
   @Override
@@ -117,8 +127,9 @@ public final class FileBlockDisk implements BlockDisk {
     @Override
     public void read(long offset, ByteBuffer into) throws IOException {
       int unused = file.read(offset, into);
-      while (into.hasRemaining()) {
-        into.put((byte) 0);
+      if (into.hasRemaining()) {
+        MemorySegment.ofBuffer(into).fill((byte) 0);
+        into.position(into.limit());
       }
     }
 

@@ -2,6 +2,7 @@ package io.troupe.osd.store;
 
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.replica.CheckedCopy;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.lsm.StoreException;
 import java.io.IOException;
@@ -12,19 +13,21 @@ import java.util.List;
  * some of them. Others may read and write meanwhile. Thread-safe.
  */
 record FileCheck(ObjectStore store, FileId file) {
-  private static final long CHECKED_AT_ONCE = 16 << 20;
+  static final long CHECKED_AT_ONCE = 16 << 20;
 
   /** Some objects from one on; may wait for long. */
   ReplicaExtents from(long first) throws StoreFailure {
     Owners owners = store.owners();
     owners.enter(file);
     try {
-      long before = store.mended();
-      ScrubReader reader = new ScrubReader(store, () -> !owners.areRefused());
+      long completeTo = store.hasAll() ? Long.MAX_VALUE : store.copy().role().completeTo();
+      ScrubReader reader = new ScrubReader(store.copy(), () -> !owners.areRefused());
       ScrubReader.Found found =
           reader.read(
               ObjectKeys.object(file, first),
               CHECKED_AT_ONCE,
+              Long.MAX_VALUE,
+              completeTo,
               key -> ObjectKeys.fileIn(key).equals(file));
       if (owners.areRefused()) {
         throw new StoreFailure(Errno.EBUSY, "the object store is being closed");
@@ -34,16 +37,24 @@ record FileCheck(ObjectStore store, FileId file) {
         throw new StoreFailure(
             Errno.EBUSY, "file " + file + " is damaged here, and a copy is away that may be good");
       }
+      long next = found.next().map(last -> ObjectKeys.objectIn(last) + 1).orElse(Long.MAX_VALUE);
+      CheckedCopy others =
+          found.objects() == 0
+              ? CheckedCopy.NONE
+              : store
+                  .disk()
+                  .checkCopies(file, first, next, found.objects(), found.damaged().size());
       return new ReplicaExtents(
           List.of(),
-          found.next().map(last -> ObjectKeys.objectIn(last) + 1).orElse(Long.MAX_VALUE),
+          next,
           true,
           found.bytes(),
-          store.mended() - before,
+          found.mended() + others.mended(),
           found.damaged().size(),
-          reader.notCompared());
+          others.unchecked());
     } catch (IOException | StoreException e) {
-      throw new StoreFailure(Errno.EIO, "file " + file + " cannot be checked: " + e.getMessage());
+      throw new StoreFailure(
+          StoreFailure.errnoOf(e), "file " + file + " cannot be checked: " + e.getMessage());
     } finally {
       owners.left(file);
     }

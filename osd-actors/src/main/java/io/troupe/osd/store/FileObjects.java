@@ -84,6 +84,12 @@ public final class FileObjects {
   private @Nullable Supplier<byte[]> noting;
   private SyncedEnd syncedEnd;
 
+  /** Whether {@link Allocations} knows that this file may have uncommitted blocks. */
+  private boolean isPinned;
+
+  /** The last commit of changes included all of the file's blocks below this location. */
+  private long takenBelow;
+
   FileObjects(ObjectStore store, FileId file, FileRecord record, ObjectIndex.Noted noted) {
     this.noted = noted;
     this.hasNote = noted.note().isPresent();
@@ -274,7 +280,12 @@ public final class FileObjects {
    */
   public void write(long object, int offset, MemorySegment data) throws StoreFailure {
     if (data.byteSize() > 0) {
-      writer.write(object, offset, data);
+      pin();
+      try {
+        writer.write(object, offset, data);
+      } finally {
+        unpinIfClean();
+      }
     }
   }
 
@@ -282,7 +293,12 @@ public final class FileObjects {
    * Lets a range read as zeros, and gives back what blocks it covers; otherwise as {@link #write}.
    */
   public void punch(long object, int offset, int length) throws StoreFailure {
-    writer.punch(object, offset, length);
+    pin();
+    try {
+      writer.punch(object, offset, length);
+    } finally {
+      unpinIfClean();
+    }
   }
 
   /** Lets the blocks of a range read as EIO; otherwise as {@link #write}. */
@@ -309,7 +325,26 @@ public final class FileObjects {
    * read may run beside it, and the next {@link #sync} commits it.
    */
   public void destage() {
-    writer.destage();
+    pin();
+    try {
+      writer.destage();
+    } finally {
+      unpinIfClean();
+    }
+  }
+
+  private void pin() {
+    if (!isPinned && store.hasCopies()) {
+      isPinned = true;
+      store.allocations().pin(this);
+    }
+  }
+
+  private void unpinIfClean() {
+    if (isPinned && underWay == null && !isDirty()) {
+      isPinned = false;
+      store.allocations().release(this);
+    }
   }
 
   // ---- commits
@@ -352,6 +387,7 @@ public final class FileObjects {
 
   /** Adds all that was written since the last commit; returns the segments that it lies in. */
   private Set<Integer> takeUnsaved(IndexChange change, FileRecord after) {
+    takenBelow = store.allocations().end();
     maps.beginCommit()
         .forEach(
             (object, map) -> {
@@ -391,6 +427,16 @@ public final class FileObjects {
       underWay = new Commit.Nothing();
       return CompletableFuture.failedFuture(writer.damage().get());
     }
+    pin();
+    try {
+      return cutAt(epoch, sizeBytes, location);
+    } finally {
+      unpinIfClean();
+    }
+  }
+
+  private CompletionStage<Void> cutAt(int epoch, long sizeBytes, ReplicaLocation location)
+      throws StoreFailure {
     int objectSize = location.striping().objectSizeBytes();
     long lastObject = sizeBytes == 0 ? -1 : (sizeBytes - 1) / objectSize;
     int keptInLast = sizeBytes == 0 ? 0 : (int) (sizeBytes - lastObject * objectSize);
@@ -583,7 +629,10 @@ public final class FileObjects {
   public void committed() {
     switch (ended()) {
       case Commit.Nothing() -> {}
-      case Commit.Sync() -> saved();
+      case Commit.Sync() -> {
+        saved();
+        store.allocations().committedBelow(this, takenBelow);
+      }
       case Commit.Cut(Cleared cleared, FileRecord after) -> {
         maps.forget();
         inlining.forget();
@@ -607,6 +656,7 @@ public final class FileObjects {
       case Commit.Reside(FileRecord after) ->
           record = record.residing(after.residence(), after.former());
     }
+    unpinIfClean();
   }
 
   private void saved() {
@@ -623,6 +673,7 @@ public final class FileObjects {
       case Commit.Sync s -> unsaved();
       case Commit.Clear c -> unsaved();
     }
+    unpinIfClean();
   }
 
   private void unsaved() {
@@ -651,6 +702,9 @@ public final class FileObjects {
       var unused = inlining.takeStaged();
       if (underWay != null || isDirty()) {
         abandon();
+      }
+      if (isPinned) {
+        store.syncer().afterCommitOf(file, () -> store.allocations().release(this));
       }
       store.left(file, record.isToBeKept());
     }

@@ -251,7 +251,7 @@ final class Lineage {
     record.putLong(replaced.getMostSignificantBits()).putLong(replaced.getLeastSignificantBits());
     record.putLong(generation).putInt(nextSegment + SEGMENTS_AHEAD);
     WriteBatch batch = new WriteBatch().put(own, STORE, record.array());
-    int number = noted().size();
+    int number = noted(records).size();
     for (Loss loss : losses) {
       batch.put(own, lossKey(number++), loss.encode());
       LOG.error("objects={} event=index-incomplete cause=\"{}\"", disk.name(), loss.cause());
@@ -273,9 +273,9 @@ final class Lineage {
     return ByteBuffer.allocate(LOSS.length + Integer.BYTES).put(LOSS).putInt(number).array();
   }
 
-  private List<Losses.Noted> noted() {
+  private static List<Losses.Noted> noted(Records records) {
     List<Losses.Noted> all = new ArrayList<>();
-    try (Cursor c = records.cursor(own, KeyRange.prefix(LOSS))) {
+    try (Cursor c = records.cursor(records.index("osd.store"), KeyRange.prefix(LOSS))) {
       while (c.next()) {
         all.add(new Losses.Noted(Loss.decode(c.value()), c.sequence()));
       }
@@ -285,7 +285,11 @@ final class Lineage {
 
   /** What the index has lost, now and earlier. */
   Losses losses() {
-    List<Losses.Noted> all = noted();
+    return lossesIn(records);
+  }
+
+  static Losses lossesIn(Records records) {
+    List<Losses.Noted> all = noted(records);
     return all.isEmpty() ? Losses.NONE : new Losses(all);
   }
 

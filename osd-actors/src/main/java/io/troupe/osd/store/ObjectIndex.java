@@ -1,6 +1,5 @@
 package io.troupe.osd.store;
 
-import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
 import io.troupe.lsm.Cursor;
 import io.troupe.lsm.Durability;
@@ -47,7 +46,7 @@ final class ObjectIndex {
 
   ObjectIndex(Records records, Losses losses, DiskFaults faults) {
     this.records = records;
-    this.objects = records.index("osd.object");
+    this.objects = records.index(BlockIndex.OBJECTS);
     this.inline = records.index("osd.inline");
     this.files = records.index("osd.file");
     this.cuts = records.index("osd.cut");
@@ -234,7 +233,9 @@ final class ObjectIndex {
     String cause = String.valueOf(e.getMessage());
     faults.tell(cause, "the object index cannot be read: " + cause);
     return new StoreFailure(
-        Errno.EIO, "the object index of file " + file + " cannot be read: " + e.getMessage(), e);
+        StoreFailure.errnoOf(e),
+        "the object index of file " + file + " cannot be read: " + e.getMessage(),
+        e);
   }
 
   /** As long as it is the same, no object has come that somebody knows to be stored. */

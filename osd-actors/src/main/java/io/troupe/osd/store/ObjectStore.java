@@ -57,10 +57,11 @@ public final class ObjectStore implements AutoCloseable {
   private final Inlining.Budget inlining;
   private final Incarnations incarnations = new Incarnations(MAX_LOSSES_REMEMBERED);
   private final Ranking ranking;
-  private final Counting counting;
+  private final Optional<Counting> counting;
   private final Sweep sweep;
   private final LongAdder uses = new LongAdder();
-  private final LongAdder mended = new LongAdder();
+  private final Allocations allocations;
+  private final StoredCopy copy;
   private final Executor background;
   private final List<ExecutorService> threads = new ArrayList<>();
 
@@ -89,7 +90,17 @@ public final class ObjectStore implements AutoCloseable {
     this(osd, records, found, disk, sizes, clock, syncing, syncing, background);
   }
 
-  private ObjectStore(OsdId osd, Records records, List<Lineage.Lost> found, BlockDisk disk, Sizes sizes, InstantSource clock, Executor syncing, Executor deleting, Executor background) throws IOException {
+  private ObjectStore(
+      OsdId osd,
+      Records records,
+      List<Lineage.Lost> found,
+      BlockDisk disk,
+      Sizes sizes,
+      InstantSource clock,
+      Executor syncing,
+      Executor deleting,
+      Executor background)
+      throws IOException {
     this.osd = osd;
     this.sizes = sizes;
     this.disk = disk;
@@ -99,6 +110,8 @@ public final class ObjectStore implements AutoCloseable {
     this.lineage = Lineage.establish(records, disk, found);
     this.losses = lineage.losses();
     this.index = new ObjectIndex(records, losses, faults);
+    BlockIndex blocks = new BlockIndex(records);
+    Optional<Checkpoint> inherited = lineage.countsFiles() ? Optional.empty() : blocks.checkpoint();
     this.space = new Space(disk, sizes.maxReserveBytes());
     this.segments = new Segments(disk, lineage, sizes, space, background);
     this.syncer = new Syncer(segments, index, faults, syncing, deleting);
@@ -124,10 +137,21 @@ public final class ObjectStore implements AutoCloseable {
           segments.bytesBelow(losses.segments()),
           losses.all().getLast().loss().cause());
     }
-    this.counting = new Counting(index, segments, lineage, losses.segments(), background);
+    // The members of a set delete the dead segments of earlier masters themselves.
+    this.counting =
+        inherited.isPresent()
+            ? Optional.empty()
+            : Optional.of(new Counting(index, segments, lineage, losses.segments(), background));
     this.small = new SmallContent(index, segments);
     this.sweep = new Sweep(this, background);
-    background.execute(counting);
+    this.allocations =
+        new Allocations(segments, blocks, inherited.map(Checkpoint::bytes).orElse(0L));
+    this.copy =
+        disk.memberCopy()
+            .orElse(
+                new StoredCopy(
+                    osd, records, disk, space, sizes.objectsAtOnce(), allocations::bytes, faults));
+    counting.ifPresent(background::execute);
     this.files = new FileCount(index, background);
   }
 
@@ -212,7 +236,8 @@ public final class ObjectStore implements AutoCloseable {
     ExecutorService background = thread("osd-background");
     try {
       ObjectStore store =
-          new ObjectStore(osd, records, found, disk, sizes, Clock.systemUTC(), syncing, deleting, background);
+          new ObjectStore(
+              osd, records, found, disk, sizes, Clock.systemUTC(), syncing, deleting, background);
       store.threads.add(syncing);
       store.threads.add(deleting);
       store.threads.add(background);
@@ -229,9 +254,12 @@ public final class ObjectStore implements AutoCloseable {
     return Executors.newSingleThreadExecutor(Thread.ofPlatform().name(name).daemon().factory());
   }
 
-  /** Has what is stored read again and again; for one thread. */
-  Scrub scrub(Duration interval, long now) throws IOException {
-    return new Scrub(this, disk, interval, now);
+  StoredCopy copy() {
+    return copy;
+  }
+
+  BlockDisk disk() {
+    return disk;
   }
 
   /** Somebody reads or writes. */
@@ -255,16 +283,15 @@ public final class ObjectStore implements AutoCloseable {
 
   /** Copies of blocks were bad, and are right again. */
   void mended(int copies) {
-    mended.add(copies);
+    copy.mended().add(copies);
   }
 
   long mended() {
-    return mended.sum();
+    return copy.mended().sum();
   }
 
-  /** What is stored in segments. */
-  public StoredBlocks blocks() {
-    return new StoredBlocks(this);
+  public Allocations allocations() {
+    return allocations;
   }
 
   /**
@@ -415,14 +442,14 @@ public final class ObjectStore implements AutoCloseable {
    */
   public Optional<Long> contentBytes() {
     long bytes = segments.liveBlocks() * BlockMap.BLOCK_BYTES;
-    return bytes == 0 && counting.isDone()
+    return bytes == 0 && isCounted()
         ? small.isAny().map(is -> is ? 1L : 0L)
         : Optional.of(bytes).filter(b -> b > 0);
   }
 
   /** Whether it is known how much there is in segments. */
   public boolean isCounted() {
-    return counting.isDone();
+    return counting.map(Counting::isDone).orElse(true);
   }
 
   /** How many files have content; empty until somebody had them counted. */
@@ -504,8 +531,8 @@ public final class ObjectStore implements AutoCloseable {
     try {
       ended = owners.await(System.nanoTime() + forOwners.toNanos());
       ended &= syncer.close(left(until), TimeUnit.NANOSECONDS);
-      if (!threads.isEmpty()) {
-        counting.stop().get(left(until), TimeUnit.NANOSECONDS);
+      if (!threads.isEmpty() && counting.isPresent()) {
+        counting.get().stop().get(left(until), TimeUnit.NANOSECONDS);
       }
       for (ExecutorService t : threads) {
         t.shutdown();

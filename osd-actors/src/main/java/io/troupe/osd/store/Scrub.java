@@ -1,5 +1,6 @@
 package io.troupe.osd.store;
 
+import io.troupe.actors.errors.Errno;
 import io.troupe.lsm.StoreException;
 import java.io.IOException;
 import java.time.Duration;
@@ -13,7 +14,7 @@ import java.util.function.LongConsumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Reads everything that one store has now and then, as its {@link ScrubCore} says. */
+/** Reads everything that one copy has now and then, as its {@link ScrubCore} says. */
 final class Scrub {
   private static final Logger LOG = LoggerFactory.getLogger(Scrub.class);
 
@@ -27,7 +28,7 @@ final class Scrub {
 
   private static final Duration END_LIMIT = Duration.ofSeconds(2);
 
-  private final ObjectStore store;
+  private final StoredCopy copy;
   private final BlockDisk disk;
   private final ScrubReader reader;
   private final ScrubCore core;
@@ -44,10 +45,10 @@ final class Scrub {
   private volatile boolean ended;
   private volatile int damaged;
 
-  Scrub(ObjectStore store, BlockDisk disk, Duration interval, long now) throws IOException {
-    this.store = store;
-    this.disk = disk;
-    this.reader = new ScrubReader(store, () -> !ended);
+  Scrub(StoredCopy copy, Duration interval, long now) throws IOException {
+    this.copy = copy;
+    this.disk = copy.disk();
+    this.reader = new ScrubReader(copy, () -> !ended);
     this.core =
         new ScrubCore(interval, disk.readNote(ScrubNote.NAME).flatMap(ScrubNote::decode), now);
     this.notedAt = now;
@@ -56,7 +57,7 @@ final class Scrub {
 
   /** Objects that could not be read last. */
   int damaged() {
-    return damaged;
+    return copy.role().hasCurrentIndex() ? damaged : 0;
   }
 
   /**
@@ -69,7 +70,7 @@ final class Scrub {
   Duration step(long now, boolean isBusy, LongConsumer read) {
     working.lock();
     try {
-      if (ended || !store.hasAll()) { // what is missing here is no damage, and on its way
+      if (ended || copy.role().completeTo() == 0) { // the copy is still being filled
         return ScrubCore.BUSY_REST;
       }
       if (!unknown.isEmpty() && Math.abs(now - askedAt) >= ASK_MILLIS / unknown.size()) {
@@ -78,7 +79,7 @@ final class Scrub {
         noteNowAndThen(now);
         return Duration.ZERO;
       }
-      long stored = store.segments().liveBlocks() * BlockMap.BLOCK_BYTES;
+      long stored = copy.role().storedBytes();
       switch (core.next(now, stored, isBusy)) {
         case ScrubCore.Next.Rest(Duration time) -> {
           return time;
@@ -100,9 +101,12 @@ final class Scrub {
       noteNowAndThen(now);
       return Duration.ZERO;
     } catch (IOException | StoreException e) {
+      if (StoreFailure.errnoOf(e) == Errno.EBUSY) { // a snapshot is being installed
+        return ScrubCore.BUSY_REST;
+      }
       if (!ended) {
         String cause = String.valueOf(e.getMessage());
-        store.faults().tell(cause, "not everything can be checked: " + cause);
+        copy.faults().tell(cause, "not everything can be checked: " + cause);
       }
       return ScrubCore.LONGEST_REST;
     } finally {
@@ -139,7 +143,7 @@ final class Scrub {
     if (found.next().isEmpty() && core.note().bytes() > 0) {
       LOG.info(
           "osd={} event=all-read bytes={} damaged-objects={}",
-          store.osd(),
+          copy.osd(),
           core.note().bytes(),
           core.note().damaged().size());
     }
@@ -165,7 +169,7 @@ final class Scrub {
       if (working.tryLock(END_LIMIT.toMillis(), TimeUnit.MILLISECONDS)) {
         working.unlock();
       } else {
-        LOG.debug("osd={} event=still-being-read", store.osd());
+        LOG.debug("osd={} event=still-being-read", copy.osd());
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -1,11 +1,7 @@
 package io.troupe.osd.store;
 
-import io.troupe.actors.id.FileId;
 import io.troupe.lsm.Cursor;
-import io.troupe.lsm.StoreException;
 import java.io.IOException;
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -14,24 +10,22 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
- * Reads objects with all their copies, from the disks themselves, and puts right what is bad in
- * some of them. Says what is bad in all, and changes nothing of that.
+ * Reads objects of one copy from its disk, repairs them from peers, and finds what all have lost.
  */
 final class ScrubReader {
   /** To look at an object that has next to nothing costs about as much as a block. */
   private static final int LEAST_BYTES = BlockMap.BLOCK_BYTES;
 
-  private final ObjectStore store;
+  private final StoredCopy copy;
   private final BooleanSupplier goesOn;
-  private long notCompared;
 
   /**
-   * Of a store.
+   * Creates a reader.
    *
    * @param goesOn asked before each object; what was found counts only where it still does
    */
-  ScrubReader(ObjectStore store, BooleanSupplier goesOn) {
-    this.store = store;
+  ScrubReader(StoredCopy copy, BooleanSupplier goesOn) {
+    this.copy = copy;
     this.goesOn = goesOn;
   }
 
@@ -49,49 +43,96 @@ final class ScrubReader {
    * @param bytes that there were to be read
    * @param unknown keys of those that are bad here, while a copy that may be good is away
    */
-  record Found(Optional<byte[]> next, long bytes, List<Damaged> damaged, List<byte[]> unknown) {}
+  record Found(
+      Optional<byte[]> next,
+      int objects,
+      long bytes,
+      int mended,
+      List<Damaged> damaged,
+      List<byte[]> unknown) {}
+
+  /** Reads some objects from a key on, and leaves the newest blocks to healing. */
+  Found read(byte[] from, long mostBytes, Predicate<byte[]> counts) throws IOException {
+    long completeTo = copy.role().completeTo();
+    return read(from, mostBytes, completeTo, completeTo, counts);
+  }
 
   /**
    * Reads some objects from a key on.
    *
+   * @param below blocks from this location on are skipped
+   * @param completeTo see {@link BlockRepair}
    * @param counts told the key of each; those behind one that does not are not looked at
    */
-  Found read(byte[] from, long mostBytes, Predicate<byte[]> counts) throws IOException {
-    byte[] next = from;
+  Found read(byte[] from, long mostBytes, long below, long completeTo, Predicate<byte[]> counts)
+      throws IOException {
+    Optional<byte[]> next = Optional.of(from);
     long bytes = 0;
-    List<Damaged> damaged = new ArrayList<>();
-    List<byte[]> unknown = new ArrayList<>();
-    try (Cursor objects = store.index().objectsFrom(from);
-        Arena arena = Arena.ofShared()) {
-      MemorySegment memory = arena.allocate(StoredBlocks.LARGEST_OBJECT, BlockMap.BLOCK_BYTES);
-      for (int i = 0;
-          i < store.objectsAtOnce() && bytes < mostBytes && goesOn.getAsBoolean();
-          i++) {
+    try (Cursor objects = copy.index().cursor(from);
+        BlockRepair repair = new BlockRepair(copy, completeTo)) {
+      for (int i = 0; i < copy.objectsAtOnce() && bytes < mostBytes && goesOn.getAsBoolean(); i++) {
         if (!objects.next() || !counts.test(objects.key())) {
-          return new Found(Optional.empty(), bytes, damaged, unknown);
+          next = Optional.empty();
+          break;
         }
-        bytes += bytesOf(objects.value());
-        try {
-          damage(objects.key(), objects.value(), memory).ifPresent(damaged::add);
-        } catch (CopyAwayException e) {
-          unknown.add(objects.key());
-        }
-        next = Arrays.copyOf(objects.key(), objects.key().length + 1); // the first one behind it
+        BlockIndex.Entry object = new BlockIndex.Entry(objects.key(), objects.value());
+        bytes += bytesOf(object.value());
+        repair.add(object, 0, below, (first, end) -> false);
+        next = Optional.of(object.successor());
       }
+      return summary(next, bytes, repair.finish(false));
     }
-    return new Found(Optional.of(next), bytes, damaged, unknown);
   }
 
-  /** Places that it has read, and of which it does not know whether a copy is right. */
-  long notCompared() {
-    return notCompared;
+  private Found summary(Optional<byte[]> next, long bytes, List<BlockRepair.Outcome> outcomes) {
+    List<Damaged> damaged = new ArrayList<>();
+    List<byte[]> unknown = new ArrayList<>();
+    int mended = 0;
+    for (BlockRepair.Outcome outcome : outcomes) {
+      byte[] key = outcome.object().key();
+      if (outcome.wasMended() && outcome.missing() == 0) {
+        mended++;
+        copy.faults().tellOfMending(name(key), outcome.place(), outcome.cause());
+      }
+      if (outcome.mustWait()) {
+        unknown.add(key);
+      } else {
+        damage(outcome).ifPresent(damaged::add);
+      }
+    }
+    copy.mended().add(mended);
+    return new Found(next, outcomes.size(), bytes, mended, damaged, unknown);
+  }
+
+  private Optional<Damaged> damage(BlockRepair.Outcome outcome) {
+    byte[] key = outcome.object().key();
+    int missing = outcome.missing();
+    if (missing > 0) {
+      String more = missing > 1 ? ", as do " + (missing - 1) + " other blocks" : "";
+      return Optional.of(new Damaged(key, outcome.place(), outcome.cause() + more));
+    }
+    if (BlockMap.decode(outcome.object().value()).hasLost()) {
+      return Optional.of(new Damaged(key, "", "was lost before"));
+    }
+    return copy.hasInlineOf(key)
+        ? Optional.empty()
+        : Optional.of(new Damaged(key, "inline-block", "is not what was written"));
   }
 
   /** For operators. */
   void tell(Damaged d) {
-    FileId file = ObjectKeys.fileIn(d.key());
-    String object = new Blocks(store, file).name(ObjectKeys.objectIn(d.key()));
-    store.faults().tellOfDamage(file, object, d.place(), d.how());
+    if (copy.role().hasCurrentIndex()) {
+      copy.faults().tellOfDamage(ObjectKeys.fileIn(d.key()), name(d.key()), d.place(), d.how());
+    }
+  }
+
+  private String name(byte[] key) {
+    return "file="
+        + ObjectKeys.fileIn(key)
+        + " object="
+        + ObjectKeys.objectIn(key)
+        + " osd="
+        + copy.osd();
   }
 
   private static long bytesOf(byte[] record) {
@@ -101,81 +142,10 @@ final class ScrubReader {
 
   /** Whether an object that was damaged is still there, and nobody knows of a good copy. */
   boolean isDamaged(byte[] key) throws IOException {
-    try (Cursor objects = store.index().objectsFrom(key);
-        Arena arena = Arena.ofShared()) {
-      return objects.next()
-          && Arrays.equals(key, objects.key())
-          && damage(
-                  key,
-                  objects.value(),
-                  arena.allocate(StoredBlocks.LARGEST_OBJECT, BlockMap.BLOCK_BYTES))
-              .isPresent();
-    } catch (CopyAwayException e) {
-      return true;
+    Found found = read(key, 1, other -> Arrays.equals(key, other));
+    if (copy.disk().hasCopies()) { // it may have been found while this node was a follower
+      found.damaged().forEach(this::tell);
     }
-  }
-
-  private Optional<Damaged> damage(byte[] key, byte[] value, MemorySegment memory)
-      throws IOException {
-    StoredObject object = new StoredObject(store, key, value, true, goesOn);
-    String name = new Blocks(store, ObjectKeys.fileIn(key)).name(ObjectKeys.objectIn(key));
-    try {
-      object.visit(
-          0,
-          Long.MAX_VALUE,
-          memory,
-          (segment, offset, blocks) -> mendCopies(name, segment, offset, blocks));
-    } catch (StoreFailure e) {
-      if (!e.isDamage()) {
-        throw new IOException(e.getMessage(), e);
-      }
-      // A segment is missing: it is needed no more, or lost.
-      return isUnchanged(key, value)
-          ? Optional.of(new Damaged(key, "", e.detail()))
-          : Optional.empty();
-    }
-    if (object.lost() > 0) {
-      String more = object.lost() > 1 ? ", as do " + (object.lost() - 1) + " other blocks" : "";
-      return Optional.of(new Damaged(key, object.place(), object.how() + more));
-    }
-    if (BlockMap.decode(value).hasLost()) {
-      return Optional.of(new Damaged(key, "", "was lost before"));
-    }
-    return store.index().hasInlineOf(key)
-        ? Optional.empty()
-        : Optional.of(new Damaged(key, "inline-block", "is not what was written"));
-  }
-
-  private void mendCopies(String object, int segment, long offset, MemorySegment good)
-      throws IOException {
-    if (!goesOn.getAsBoolean()) {
-      return;
-    }
-    try {
-      Segment s = store.segments().of(segment);
-      BlockFile.Compared copies = s.mendCopies((int) (offset / BlockMap.BLOCK_BYTES), good);
-      notCompared += copies.unknown();
-      if (copies.mended() > 0) {
-        store.mended(copies.mended());
-        store
-            .faults()
-            .tellOfMending(
-                object,
-                "segment=" + s.name() + " offset=" + offset,
-                "another OSD had it otherwise, or could not read it");
-      }
-    } catch (StoreFailure e) {
-      throw new IOException(e.getMessage(), e);
-    }
-  }
-
-  private boolean isUnchanged(byte[] key, byte[] value) {
-    try (Cursor objects = store.index().objectsFrom(key)) {
-      return objects.next()
-          && Arrays.equals(key, objects.key())
-          && Arrays.equals(value, objects.value());
-    } catch (StoreException e) {
-      return true;
-    }
+    return !found.damaged().isEmpty() || !found.unknown().isEmpty();
   }
 }

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.InstantSource;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -35,7 +36,8 @@ public final class Scrubber implements AutoCloseable {
   private final Duration interval;
   private final InstantSource clock;
   private final Consumer<FileId> damaged;
-  private final Map<ObjectStore, Scrub> scrubs = new ConcurrentHashMap<>();
+  private final Map<StoredCopy, Scrub> scrubs = new ConcurrentHashMap<>();
+  private final Set<ObjectStore> stores = ConcurrentHashMap.newKeySet();
   private final AtomicLong readBytes = new AtomicLong();
 
   /** Of stores that are closed. */
@@ -62,28 +64,45 @@ public final class Scrubber implements AutoCloseable {
     this.thread = Thread.ofPlatform().name("osd-scrub").daemon().start(this::work);
   }
 
-  /** From now on it is read, too; to be removed before it is closed. */
+  /** Watches a store until it is removed, and scrubs it unless it belongs to a replica set. */
   public void add(ObjectStore store) {
     store.faults().tellDamagedFilesTo(damaged);
+    stores.add(store);
+    if (!store.hasCopies()) {
+      add(store.copy());
+    }
+  }
+
+  /** Scrubs a copy until it is removed. */
+  public void add(StoredCopy copy) {
+    copy.faults().tellDamagedFilesTo(damaged);
     if (interval.isZero()) {
       return;
     }
     try {
-      scrubs.put(store, store.scrub(interval, clock.millis()));
+      scrubs.put(copy, new Scrub(copy, interval, clock.millis()));
       synchronized (this) {
         notifyAll();
       }
     } catch (IOException e) {
-      LOG.warn("osd={} event=not-checked cause=\"{}\"", store.osd(), e.getMessage());
+      LOG.warn("osd={} event=not-checked cause=\"{}\"", copy.osd(), e.getMessage());
+    }
+  }
+
+  /** To be called before the store is closed. */
+  public void remove(ObjectStore store) {
+    stores.remove(store);
+    if (!store.hasCopies()) {
+      remove(store.copy());
     }
   }
 
   /** Nothing of it is read any more; may wait for a moment. */
-  public void remove(ObjectStore store) {
-    Scrub scrub = scrubs.remove(store);
+  public void remove(StoredCopy copy) {
+    Scrub scrub = scrubs.remove(copy);
     if (scrub != null) {
       scrub.end();
-      mendedBefore.addAndGet(store.mended());
+      mendedBefore.addAndGet(copy.mended().sum());
     }
   }
 
@@ -95,7 +114,7 @@ public final class Scrubber implements AutoCloseable {
   public Found found() {
     return new Found(
         readBytes.get(),
-        mendedBefore.get() + scrubs.keySet().stream().mapToLong(ObjectStore::mended).sum(),
+        mendedBefore.get() + scrubs.keySet().stream().mapToLong(c -> c.mended().sum()).sum(),
         scrubs.values().stream().mapToInt(Scrub::damaged).sum());
   }
 
@@ -111,26 +130,26 @@ public final class Scrubber implements AutoCloseable {
   private Duration step() {
     Duration rest = ScrubCore.LONGEST_REST;
     boolean isBusy = use.isBusy(clock.millis());
-    for (ObjectStore store : List.copyOf(scrubs.keySet())) {
-      Scrub scrub = scrubs.get(store);
+    for (StoredCopy copy : List.copyOf(scrubs.keySet())) {
+      Scrub scrub = scrubs.get(copy);
       if (scrub != null) {
-        rest = shorter(rest, step(store, scrub, isBusy));
+        rest = shorter(rest, step(copy, scrub, isBusy));
       }
     }
     return rest;
   }
 
   private long uses() {
-    return uses.sum() + scrubs.keySet().stream().mapToLong(ObjectStore::uses).sum();
+    return uses.sum() + stores.stream().mapToLong(ObjectStore::uses).sum();
   }
 
-  private Duration step(ObjectStore store, Scrub scrub, boolean isBusy) {
+  private Duration step(StoredCopy copy, Scrub scrub, boolean isBusy) {
     try {
       return scrub.step(clock.millis(), isBusy, readBytes::addAndGet);
     } catch (RuntimeException | OutOfMemoryError e) { // the other stores are to be read, too
-      if (scrubs.containsKey(store)) {
-        store.faults().tell(String.valueOf(e), "not everything can be checked: " + e);
-        LOG.debug("osd={} event=not-checked", store.osd(), e);
+      if (scrubs.containsKey(copy)) {
+        copy.faults().tell(String.valueOf(e), "not everything can be checked: " + e);
+        LOG.debug("osd={} event=not-checked", copy.osd(), e);
       }
       return ScrubCore.LONGEST_REST;
     }

@@ -109,10 +109,6 @@ final class Segment implements AutoCloseable {
     file.readFromDisk(offsetOf(block), into.asByteBuffer());
   }
 
-  BlockFile.Compared mendCopies(int block, MemorySegment good) {
-    return file.mendCopies(offsetOf(block), good.asByteBuffer());
-  }
-
   void mend(int block, MemorySegment good) throws IOException {
     file.mend(offsetOf(block), good.asByteBuffer());
   }

@@ -91,10 +91,6 @@ final class Segments implements AutoCloseable {
 
   private volatile boolean hasAmpleSpace;
 
-  /** The index refers to them, and they are not here: others may have them. */
-  private final Set<Integer> missing = ConcurrentHashMap.newKeySet();
-
-  private volatile boolean isCounted;
   private volatile long missingBlocks;
 
   /** Those of earlier starts have lower numbers. */
@@ -103,6 +99,9 @@ final class Segments implements AutoCloseable {
   private Segment current;
   private int nextId;
   private int nextBlock;
+
+  /** Read without the lock, whose holder may wait for the disk. */
+  private volatile long end;
 
   /** Blocks of the current segment before this one have been written once, with data or zeros. */
   private int preparedBlocks;
@@ -161,6 +160,7 @@ final class Segments implements AutoCloseable {
     Segment s = new Segment(id, disk.create(id), true);
     segments.put(id, s);
     nextBlock = 0;
+    end = BlockMap.location(id, 0);
     preparedBlocks = 0;
     writtenOut = 0;
     return s;
@@ -192,6 +192,7 @@ final class Segments implements AutoCloseable {
     }
     Extent e = new Extent(current, nextBlock, n);
     nextBlock += n;
+    end = BlockMap.location(current.id(), nextBlock);
     current.added(n);
     return e;
   }
@@ -201,13 +202,8 @@ final class Segments implements AutoCloseable {
   }
 
   /** Blocks that are handed out from now on do not lie before that. */
-  synchronized long end() {
-    return BlockMap.location(current.id(), nextBlock);
-  }
-
-  /** It was begun once, and nothing refers to it any more. */
-  synchronized boolean isGone(int id) {
-    return isCounted && id < current.id() && !segments.containsKey(id) && !missing.contains(id);
+  long end() {
+    return end;
   }
 
   private void reserve(int id) {
@@ -388,8 +384,15 @@ final class Segments implements AutoCloseable {
 
   private void giveBack(int segment, List<ByteRange> ranges) {
     Segment s = segments.get(segment);
+    if (s == null && disk.hasCopies() && segment > 0) {
+      try {
+        s = found(segment); // it was missing here at the start, but other members have it
+      } catch (StoreFailure e) {
+        LOG.debug("segment={} event=punch-failed cause=\"{}\"", segment, e.getMessage());
+      }
+    }
     if (s != null) {
-      ranges.forEach(r -> s.removed((int) (r.length() / BlockMap.BLOCK_BYTES)));
+      s.removed((int) (ranges.stream().mapToLong(ByteRange::length).sum() / BlockMap.BLOCK_BYTES));
       if (s.isDead()) {
         discard(s);
       } else {
@@ -439,12 +442,12 @@ final class Segments implements AutoCloseable {
     long blocks = 0;
     for (Map.Entry<Integer, Integer> e : live.entrySet()) {
       if (!segments.containsKey(e.getKey())) {
-        missing.add(e.getKey());
+
         blocks += e.getValue();
       }
     }
     missingBlocks = blocks;
-    isCounted = true;
+
     if (blocks > 0 && !disk.hasCopies()) {
       LOG.error(
           "objects={} event=segments-missing blocks={} cause=\"files that are gone, or another"

@@ -68,7 +68,12 @@ final class Syncer {
    * @param thread one task after the other; they wait for the disk
    * @param deletionThread commits deletions, which must not wait for a sync that needs their space
    */
-  Syncer(Segments segments, ObjectIndex index, DiskFaults faults, Executor thread, Executor deletionThread) {
+  Syncer(
+      Segments segments,
+      ObjectIndex index,
+      DiskFaults faults,
+      Executor thread,
+      Executor deletionThread) {
     this.segments = segments;
     this.index = index;
     this.faults = faults;
@@ -149,7 +154,8 @@ final class Syncer {
     var unused =
         CompletableFuture.allOf(
                 group.stream().map(Request::done).toArray(CompletableFuture<?>[]::new))
-            .whenCompleteAsync((done, failure) -> deletionsEnded(), new EvenWhenClosed(deletionThread));
+            .whenCompleteAsync(
+                (done, failure) -> deletionsEnded(), new EvenWhenClosed(deletionThread));
     try {
       commit(group, true);
     } catch (RuntimeException | Error e) {
@@ -200,6 +206,16 @@ final class Syncer {
     if (commit != null && !commit.isDone()) {
       CarryingThread.beforeWaiting(); // this thread may be the one that is to carry it out
       commit.handle((nothing, failure) -> true).join();
+    }
+  }
+
+  /** Runs an action once the file's commit under way, if any, has ended. */
+  void afterCommitOf(FileId file, Runnable action) {
+    CompletableFuture<Void> commit = underWay.get(file);
+    if (commit == null) {
+      action.run();
+    } else {
+      var unused = commit.whenComplete((nothing, failure) -> action.run());
     }
   }
 

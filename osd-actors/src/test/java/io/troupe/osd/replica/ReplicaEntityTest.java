@@ -412,6 +412,31 @@ final class ReplicaEntityTest {
   }
 
   @Test
+  void punchesDoNotRewriteMoreInlineDataThanACommitHolds() throws Exception {
+    SimStore inlining = new SimStore(64);
+    inlining.limitCommits(5_000);
+    replica =
+        kit.spawn(
+            ReplicaEntity.create(
+                () -> inlining.open(FILE),
+                SETTINGS,
+                Runnable::run,
+                ReplicaEntity.Service.ALWAYS,
+                self -> {}));
+    MemorySegment block = MemorySegment.ofArray(new byte[4096]).fill((byte) 7);
+    for (int o = 0; o < 7; o++) {
+      send(ObjectRequest.Kind.WRITE, o, 0, 4096, 0, block).ok();
+      assertOk(sync());
+    }
+
+    for (int o = 0; o < 7; o++) {
+      send(ObjectRequest.Kind.PUNCH, o, 4096, 4096, 0, MemorySegment.ofArray(new byte[4096])).ok();
+    }
+
+    assertOk(sync());
+  }
+
+  @Test
   void aStopWaitsForTheCommitUnderWayAndSyncsTheRest() throws Exception {
     write(0, 0, 0, 1).ok();
     store.hold(true);

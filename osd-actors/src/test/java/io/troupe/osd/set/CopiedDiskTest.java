@@ -3,11 +3,16 @@ package io.troupe.osd.set;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ByteRange;
+import io.troupe.actors.replica.CheckedCopy;
+import io.troupe.osd.store.BlockDisk;
 import io.troupe.osd.store.BlockFile;
 import io.troupe.osd.store.FileBlockDisk;
 import io.troupe.osd.store.SimBlockDisk;
+import io.troupe.osd.store.SimStore;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -45,13 +50,31 @@ class CopiedDiskTest {
   void open() throws IOException {
     disk =
         new CopiedDisk(
-            FileBlockDisk.in(directory),
+            member(FileBlockDisk.in(directory)),
             others,
             new Nothing(),
             Duration.ofMillis(50),
             () -> true,
             faults::add);
     file = disk.create(1);
+    for (NodeId node : List.of(B, C)) {
+      disk.completeness().reported(node, MemberReport.ofOldRelease(CopyState.unmarked(1)));
+    }
+  }
+
+  private SetMember member(BlockDisk own) throws IOException {
+    return new SetMember(
+        new SetMember.Id(OsdId.ofSet(1), new NodeId(new UUID(0, 1)), ""),
+        new LocalCopy(own, 0),
+        SimStore.emptyRecords(),
+        others,
+        new SetMember.Limits(0, 16, 16),
+        HealingPace.unbounded(),
+        () -> 0);
+  }
+
+  private boolean isComplete(NodeId node) {
+    return disk.completeness().isComplete(node, others.members());
   }
 
   @Test
@@ -63,7 +86,7 @@ class CopiedDiskTest {
     file.force();
 
     assertThat(others.writes.get(B)).hasSize(1);
-    assertThat(disk.coverage().isWhole(B)).isFalse();
+    assertThat(isComplete(B)).isFalse();
   }
 
   @Test
@@ -75,8 +98,8 @@ class CopiedDiskTest {
 
     file.force();
 
-    assertThat(disk.coverage().isWhole(C)).isTrue();
-    assertThat(disk.coverage().isWhole(B)).isFalse();
+    assertThat(isComplete(C)).isTrue();
+    assertThat(isComplete(B)).isFalse();
   }
 
   @Test
@@ -92,7 +115,7 @@ class CopiedDiskTest {
     file.force();
 
     assertThat(others.writes.get(C)).hasSize(4).endsWith("163840+4096");
-    assertThat(disk.coverage().isWhole(C)).isTrue();
+    assertThat(isComplete(C)).isTrue();
   }
 
   @Test
@@ -128,74 +151,6 @@ class CopiedDiskTest {
   }
 
   @Test
-  void needsNoSyncOfWhatIsGone() throws IOException {
-    file.write(0, ByteBuffer.wrap(new byte[3 * BLOCK]));
-    file.punch(0, 2 * BLOCK);
-    assertThat(disk.unsyncedFrom()).isEqualTo((1L << 32) + 2);
-
-    file.punch(2 * BLOCK, BLOCK);
-
-    assertThat(disk.unsyncedFrom()).isEqualTo(Coverage.ALL);
-  }
-
-  @Test
-  void remembersLittleOfWhatWasSyncedWhileAMemberIsAway() throws IOException {
-    disk =
-        new CopiedDisk(
-            new SimBlockDisk(1), others, new Nothing(), Duration.ZERO, () -> true, faults::add);
-    others.fails = Optional.of(B);
-    for (int segment = 1; segment <= 10; segment++) {
-      file = disk.create(segment);
-      for (int i = 0; i < 10; i++) {
-        file.write(2L * i * BLOCK, ByteBuffer.wrap(new byte[2 * BLOCK]));
-        file.punch((2L * i + 1) * BLOCK, BLOCK);
-      }
-      file.force();
-      if (segment < 9) {
-        disk.delete(segment);
-      }
-    }
-    assertThat(disk.synced().size()).isEqualTo(20);
-
-    disk.coarsen(CopiedFile.location(10, 14 * BLOCK), 4);
-
-    assertThat(disk.synced().size()).as("two lie where somebody may write").isEqualTo(4);
-    assertThat(disk.coverage().beginFilling(B).written()).hasToString(disk.synced().toString());
-  }
-
-  @Test
-  void gapsInWhatAMemberMayHaveLostWithARestartAreToBeChecked() {
-    Ranges got = new Ranges();
-    for (int i = 0; i < 5; i++) {
-      got.add((1L << 32) + 2L * i, (1L << 32) + 2L * i + 1);
-    }
-    Coverage coverage = disk.coverage();
-    coverage.answered(B, coverage.asked(B, got.first()), got, true);
-    disk.coarsen(Coverage.ALL, 2);
-    assertThat(coverage.hasGaps(B)).isFalse();
-
-    coverage.restarted(B);
-
-    assertThat(coverage.takeGaps(B)).isEqualTo((1L << 32) + 1);
-  }
-
-  @Test
-  void hasNoSmallBurstsWhileSomebodyWaitsForTheEnd() throws IOException {
-    byte[] bytes = new byte[8 * BLOCK];
-    Arrays.fill(bytes, (byte) 7);
-    file.write(0, ByteBuffer.wrap(bytes));
-    others.writes.clear();
-    Ranges all = new Ranges();
-    all.add(1L << 32, (1L << 32) + 8);
-    disk.healAt(new HealingPace(4 * BLOCK, 100, () -> 0, System.nanoTime()));
-
-    disk.hurry();
-
-    assertThat(disk.fill(B, all, () -> true)).isTrue();
-    assertThat(others.writes.get(B)).containsExactly("0+32768");
-  }
-
-  @Test
   void copiesNoHoles() throws IOException {
     byte[] bytes = new byte[8 * BLOCK];
     Arrays.fill(bytes, (byte) 7);
@@ -205,51 +160,9 @@ class CopiedDiskTest {
     Ranges all = new Ranges();
     all.add(1L << 32, (1L << 32) + 8);
 
-    assertThat(disk.fill(B, all, () -> true)).isTrue();
+    assertThat(disk.resend().to(B, 1, file, all, () -> true)).isTrue();
 
     assertThat(others.writes.get(B)).containsExactly("0+4096", "24576+8192");
-  }
-
-  @Test
-  void fillsWithSeveralWritesOnTheirWay() throws IOException {
-    others.answers = new CompletableFuture<>();
-
-    try (Filling.Copy there = disk.patient(B, () -> true)) {
-      for (int i = 0; i < OtherBlocks.WINDOW; i++) {
-        there.take(1, (long) i * BLOCK, MemorySegment.ofArray(new byte[BLOCK]));
-      }
-      assertThat(others.writes.get(B)).hasSize(OtherBlocks.WINDOW);
-      others.answers.complete(1L);
-
-      assertThat(there.sync()).isTrue();
-    }
-  }
-
-  /** Writers of the set would wait for it for ever. */
-  @Test
-  void aFillingThatIsGivenUpKeepsNoMemory() throws IOException {
-    for (int i = 0; i < 100; i++) {
-      others.answers = new CompletableFuture<>();
-      try (Filling.Copy there = disk.patient(B, () -> true)) {
-        there.take(1, 0, MemorySegment.ofArray(new byte[BLOCK]));
-      }
-      others.answers.completeExceptionally(new IOException("no answer"));
-    }
-
-    assertThat(disk.buffers().spare()).isPresent();
-  }
-
-  @Test
-  void goesOnWithAMemberThatWasSilentForAMoment() throws IOException {
-    byte[] bytes = new byte[BLOCK];
-    bytes[0] = 1;
-    file.write(0, ByteBuffer.wrap(bytes));
-    others.fails = Optional.of(B);
-    others.failures = 3;
-    Ranges all = new Ranges();
-    all.add(1L << 32, (1L << 32) + 1);
-
-    assertThat(disk.fill(B, all, () -> true)).isTrue();
   }
 
   @Test
@@ -260,7 +173,7 @@ class CopiedDiskTest {
 
     file.force();
 
-    assertThat(disk.coverage().isWhole(C)).isTrue();
+    assertThat(isComplete(C)).isTrue();
   }
 
   @Test
@@ -272,20 +185,7 @@ class CopiedDiskTest {
 
     file.force();
 
-    assertThat(disk.coverage().isWhole(C)).isTrue();
-  }
-
-  @Test
-  void asksASlowDiskAgainForItsSync() throws IOException {
-    byte[] bytes = new byte[BLOCK];
-    bytes[0] = 1;
-    file.write(0, ByteBuffer.wrap(bytes));
-    others.unansweredSyncs = 2;
-    Ranges all = new Ranges();
-    all.add(1L << 32, (1L << 32) + 1);
-
-    assertThat(disk.fill(B, all, () -> true)).isTrue();
-    assertThat(others.writes.get(B)).hasSize(1);
+    assertThat(isComplete(C)).isTrue();
   }
 
   @Test
@@ -302,7 +202,8 @@ class CopiedDiskTest {
   @Test
   void tellsOfASyncOfItsOwnThatFails() throws IOException {
     SimBlockDisk own = new SimBlockDisk(1);
-    disk = new CopiedDisk(own, others, new Nothing(), Duration.ZERO, () -> true, faults::add);
+    disk =
+        new CopiedDisk(member(own), others, new Nothing(), Duration.ZERO, () -> true, faults::add);
     disk.create(1).write(0, ByteBuffer.wrap(new byte[BLOCK]));
     own.inject(SimBlockDisk.Fault.IO_ERROR, 0);
 
@@ -318,11 +219,6 @@ class CopiedDiskTest {
     }
 
     @Override
-    public List<String> all(String prefix) {
-      return List.of();
-    }
-
-    @Override
     public void write(String note, Optional<byte[]> bytes) {}
   }
 
@@ -334,10 +230,8 @@ class CopiedDiskTest {
     CompletableFuture<Long> answers = CompletableFuture.completedFuture(1L);
 
     Optional<NodeId> fails = Optional.empty();
-    int failures = Integer.MAX_VALUE;
     Optional<NodeId> breaks = Optional.empty();
     Duration delaysSync = Duration.ZERO;
-    int unansweredSyncs;
 
     /** Has no vote any more when it has answered. */
     Optional<NodeId> leavesAfterSync = Optional.empty();
@@ -371,16 +265,13 @@ class CopiedDiskTest {
         throw new IllegalStateException("the view has changed");
       }
       writes.computeIfAbsent(m, n -> new ArrayList<>()).add(offset + "+" + bytes.byteSize());
-      return fails.filter(m::equals).isPresent() && failures-- > 0
+      return fails.filter(m::equals).isPresent()
           ? CompletableFuture.failedFuture(new IOException("no answer"))
           : answers;
     }
 
     @Override
     public CompletionStage<Long> sync(NodeId member, int segment) {
-      if (unansweredSyncs-- > 0) {
-        return CompletableFuture.failedFuture(new IOException("no answer"));
-      }
       left |= leavesAfterSync.filter(member::equals).isPresent();
       if (slow.filter(member::equals).isPresent()) {
         return new CompletableFuture<Long>().completeOnTimeout(1L, 300, TimeUnit.MILLISECONDS);
@@ -390,13 +281,8 @@ class CopiedDiskTest {
     }
 
     @Override
-    public CompletionStage<Long> identity(NodeId member) {
-      return CompletableFuture.completedFuture(1L);
-    }
-
-    @Override
-    public CompletionStage<Optional<CopyState>> state(NodeId member) {
-      return CompletableFuture.completedFuture(Optional.empty());
+    public CompletionStage<MemberReport> report(NodeId member) {
+      throw new UnsupportedOperationException();
     }
 
     @Override
@@ -405,8 +291,8 @@ class CopiedDiskTest {
     }
 
     @Override
-    public CompletionStage<List<Integer>> segments(NodeId member, int from) {
-      return CompletableFuture.completedFuture(List.of());
+    public CompletionStage<CheckedCopy> check(NodeId m, FileId file, long from, long below) {
+      throw new UnsupportedOperationException();
     }
 
     @Override

@@ -30,29 +30,11 @@ class RangesTest {
             }
             assertThat(numbers(ranges)).isEqualTo(expected);
           }
-          int most = random.nextInt(NUMBERS);
-          Ranges some = ranges.first(2, most);
-          assertThat(numbers(some).cardinality()).isLessThanOrEqualTo(most);
-          ranges.removeAll(some);
-          expected.andNot(numbers(some));
-          assertThat(numbers(ranges)).isEqualTo(expected);
+          int from = random.nextInt(NUMBERS);
+          assertThat(ranges.covers(from, from + 3))
+              .isEqualTo(expected.nextClearBit(from) >= from + 3);
+          assertThat(ranges.end()).isEqualTo(expected.length());
         });
-  }
-
-  @Test
-  void closesTheSmallestGapsWhereNobodyWrites() {
-    Ranges ranges = new Ranges();
-    for (int from : new int[] {0, 10, 13, 30, 32}) {
-      ranges.add(from, from + 1);
-    }
-
-    ranges.coarsen(4, 31);
-    assertThat(ranges).hasToString("{0=1, 10=14, 30=31, 32=33}");
-    ranges.coarsen(1, 31);
-    assertThat(ranges).hasToString("{0=31, 32=33}");
-    ranges.add(1L << 32, (1L << 32) + 1);
-    ranges.coarsen(1, Long.MAX_VALUE);
-    assertThat(ranges.size()).as("one in each segment").isEqualTo(2);
   }
 
   private static BitSet numbers(Ranges ranges) {

@@ -7,6 +7,7 @@ import io.troupe.actors.errors.FsException;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.ByteRange;
+import io.troupe.actors.replica.CheckedCopy;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.Synced;
 import io.troupe.actors.stream.ObjectRequest;
@@ -29,7 +30,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.concurrent.atomic.AtomicLong;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.testkit.typed.javadsl.TestProbe;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -44,9 +44,8 @@ final class SegmentEntityTest {
 
   private final SimBlockDisk disk = new SimBlockDisk(1);
   private final LinkedBlockingQueue<Runnable> syncing = new LinkedBlockingQueue<>();
-  private final AtomicLong incarnation = new AtomicLong(5);
+  private final LocalCopy copy = new LocalCopy(disk, 5);
   private final AtomicInteger uses = new AtomicInteger();
-  private volatile boolean current = true;
   private final TestProbe<Result<Synced>> first = kit.createTestProbe();
   private final TestProbe<Result<Synced>> second = kit.createTestProbe();
 
@@ -55,14 +54,14 @@ final class SegmentEntityTest {
   private ActorRef<ReplicaCommand> spawn(int id) {
     return kit.spawn(
         SegmentEntity.create(
-            disk,
+            copy,
             id,
             syncing::add,
             Runnable::run,
             new SegmentEntity.Membership() {
               @Override
-              public long incarnation() {
-                return incarnation.get();
+              public MemberReport report() throws IOException {
+                return MemberReport.ofOldRelease(CopyState.of(copy, copy.incarnation()));
               }
 
               @Override
@@ -76,13 +75,8 @@ final class SegmentEntityTest {
               }
 
               @Override
-              public void failed() {
-                incarnation.incrementAndGet();
-              }
-
-              @Override
-              public boolean isCurrent() {
-                return current;
+              public Result<CheckedCopy> check(ReplicaCommand.CheckCopy request) {
+                return Result.ok(CheckedCopy.NONE);
               }
             },
             RESERVE));
@@ -188,15 +182,15 @@ final class SegmentEntityTest {
   void takesAMarkOnlyInTheStateThatWasSeen() throws Exception {
     disk.leave(RESERVE);
     CopyState seen = state();
-    CopyState next = seen.marked(7, 8);
+    CopyState next = seen.marked(8);
 
     assertThat(mark(seen, next)).isCompleted();
-    assertThat(mark(seen, seen.marked(9, 10))).isCompletedExceptionally();
+    assertThat(mark(seen, seen.marked(10))).isCompletedExceptionally();
     assertThat(askCopy(ObjectRequest.Kind.WRITE, new byte[3])).isCompletedExceptionally();
     assertThat(state()).isEqualTo(next);
 
-    incarnation.incrementAndGet();
-    assertThat(mark(next, next.marked(9, 10))).isCompletedExceptionally();
+    copy.forgetAll();
+    assertThat(mark(next, next.marked(10))).isCompletedExceptionally();
   }
 
   /** A reader may come for what was deleted since he was sent: that is not to come back. */
@@ -255,7 +249,7 @@ final class SegmentEntityTest {
     disk.inject(SimBlockDisk.Fault.IO_ERROR, 0);
     sync.run();
 
-    assertThat(incarnation).hasValue(6);
+    assertThat(copy.incarnation()).isEqualTo(6);
     assertFailed(first);
     first.expectTerminated(segment, LIMIT);
   }
@@ -268,7 +262,7 @@ final class SegmentEntityTest {
     segment.tell(new ReplicaCommand.Sync(false, second.getRef()));
     second.expectNoMessage(Duration.ofMillis(60));
 
-    current = false;
+    copy.retire();
     segment.tell(new ReplicaCommand.Free(0, 4096));
 
     assertFailed(first);

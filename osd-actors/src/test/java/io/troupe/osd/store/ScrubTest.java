@@ -73,13 +73,13 @@ class ScrubTest {
   @Test
   void tellsOfDamageUntilItIsWrittenAnew() throws IOException, StoreFailure {
     ObjectStore store = filled();
-    Scrub scrub = new Scrub(store, disk, DAY, now);
+    Scrub scrub = new Scrub(store.copy(), DAY, now);
     assertThat(damagedAfter(scrub, DAY)).isZero();
 
     damage();
     assertThat(damagedAfter(scrub, DAY)).isEqualTo(1);
 
-    Scrub next = new Scrub(store, disk, DAY, now);
+    Scrub next = new Scrub(store.copy(), DAY, now);
     assertThat(next.damaged()).isEqualTo(1);
     write(store, 1, 3 * BLOCK);
     assertThat(damagedAfter(next, Duration.ofHours(2))).isZero();
@@ -92,7 +92,7 @@ class ScrubTest {
     ObjectStore store = open(0);
     write(store, OBJECTS, 3 * BLOCK);
 
-    assertThat(damagedAfter(new Scrub(store, disk, DAY, now), DAY)).isEqualTo(OBJECTS);
+    assertThat(damagedAfter(new Scrub(store.copy(), DAY, now), DAY)).isEqualTo(OBJECTS);
     assertThat(disk.readNote(ScrubNote.NAME).flatMap(ScrubNote::decode).orElseThrow().bytes())
         .isEqualTo((OBJECTS + 1) * 3L * BLOCK);
   }
@@ -102,7 +102,7 @@ class ScrubTest {
     ObjectStore store = open(64);
     write(store, 0, 100);
     write(store, 1, 100);
-    Scrub scrub = new Scrub(store, disk, DAY, now);
+    Scrub scrub = new Scrub(store.copy(), DAY, now);
     assertThat(damagedAfter(scrub, DAY)).isZero();
 
     Index inline = records.index("osd.inline");
@@ -138,7 +138,7 @@ class ScrubTest {
   /** Not for each object anew, as fast as it fails. */
   @Test
   void restsWhereADiskIsGone() throws IOException, StoreFailure {
-    Scrub scrub = new Scrub(filled(), disk, DAY, now);
+    Scrub scrub = new Scrub(filled().copy(), DAY, now);
     disk.losePower();
 
     int ignored = damagedAfter(scrub, DAY);
@@ -148,7 +148,7 @@ class ScrubTest {
 
   @Test
   void doesNothingOnceItHasEnded() throws IOException, StoreFailure {
-    Scrub scrub = new Scrub(filled(), disk, DAY, now);
+    Scrub scrub = new Scrub(filled().copy(), DAY, now);
     damage();
 
     scrub.end();

@@ -3,29 +3,26 @@ package io.troupe.osd.store;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import ch.qos.logback.classic.Level;
-import ch.qos.logback.classic.Logger;
-import ch.qos.logback.classic.spi.ILoggingEvent;
-import ch.qos.logback.core.read.ListAppender;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.replica.ByteRange;
 import io.troupe.lsm.Durability;
+import io.troupe.lsm.StoreException;
+import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.lsm.replicated.MemberId;
+import io.troupe.osd.move.Question;
 import io.troupe.osd.set.CopiedDisk;
 import io.troupe.osd.set.Copies;
-import io.troupe.osd.set.CopyId;
-import io.troupe.osd.set.CopyState;
-import io.troupe.osd.set.Refill;
+import io.troupe.osd.set.SetMonitor;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
@@ -37,9 +34,9 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.slf4j.LoggerFactory;
 
 /** Who of a set may get a vote, and who may go, while one after the other has faults. */
 final class SetMembersTest {
@@ -54,21 +51,33 @@ final class SetMembersTest {
     new SimBlockDisk(1), new SimBlockDisk(2), new SimBlockDisk(3)
   };
 
-  private final long[] incarnations = {0, 1, 2};
+  private final SimMember[] nodes = new SimMember[3];
+  private long starts;
+  private long now;
+  private boolean changesOrder;
+  private boolean areOthersFull;
+
+  /** Bytes that members have read from others, and that they have written to others. */
+  private long fetched;
+
+  private long pushed;
+  ;
 
   /** All but the master. */
   private final Map<Integer, Copies.Member> members = new TreeMap<>();
 
   private final SimRecords records = new SimRecords();
-  private final Links links = new Links();
-  private CopiedDisk disk;
-  private ObjectStore store;
-  private Refill refill;
 
-  /** The master's time ends when it has given so much to others. */
-  private long stopsAt = Long.MAX_VALUE;
+  private ObjectStore store;
+  private SetMonitor monitor;
+
+  /** The bursts that a member heals in one step. */
+  private int bursts = 1000;
 
   SetMembersTest() throws IOException {
+    for (int i = 0; i < nodes.length; i++) {
+      start(i, disks[i]);
+    }
     put(E, true, true, true, false);
     serve();
   }
@@ -84,19 +93,15 @@ final class SetMembersTest {
   /** A is master. */
   private void serve() throws IOException {
     Map<String, byte[]> all = records.notes();
-    disk =
+    nodes[A].lead(records);
+    CopiedDisk disk =
         new CopiedDisk(
-            disks[A],
-            links,
+            nodes[A].member,
+            new Links(A),
             new CopiedDisk.Notes() {
               @Override
               public Optional<byte[]> read(String note) {
                 return Optional.ofNullable(all.get(note));
-              }
-
-              @Override
-              public List<String> all(String prefix) {
-                return all.keySet().stream().filter(n -> n.startsWith(prefix)).toList();
               }
 
               @Override
@@ -110,14 +115,14 @@ final class SetMembersTest {
     store =
         new ObjectStore(
             OsdId.ofSet(1),
-            records,
+            disk.watched(records),
             List.of(),
             disk,
             new ObjectStore.Sizes(32L * BLOCK, 0, 16 << 10, 0, 0, 16),
             () -> Instant.ofEpochSecond(1_000_000),
             Runnable::run,
             Runnable::run);
-    refill = new Refill(node(A), disk, store.blocks(), () -> links.written < stopsAt, 4);
+    monitor = new SetMonitor(disk, store);
   }
 
   private static byte[] content(int object) {
@@ -145,10 +150,24 @@ final class SetMembersTest {
         .toArray(ValueLayout.JAVA_BYTE);
   }
 
-  private void steps(int n) throws IOException {
+  private void steps(int n) {
     for (int i = 0; i < n; i++) {
-      boolean ignored = refill.step();
+      now += Duration.ofSeconds(20).toNanos();
+      monitor.step();
+      for (int m = 0; m < nodes.length; m++) {
+        if (isThere(m)) {
+          nodes[m].follow(records, Integer.MAX_VALUE);
+          nodes[m].heal(bursts);
+          nodes[m].reclaim(1000);
+        }
+      }
+      while (monitor.healLegacyMembers().isPresent()) {}
+      monitor.step();
     }
+  }
+
+  private boolean isThere(int i) {
+    return i == A || (members.containsKey(i) && members.get(i).isThere());
   }
 
   /** Of the last segment, where the first object is. */
@@ -166,11 +185,11 @@ final class SetMembersTest {
     put(E, true, false, false, false); // it is being started anew
 
     steps(2);
-    assertThat(refill.isComplete(node(D))).isFalse();
+    assertThat(monitor.isComplete(node(D))).isFalse();
 
     put(E, true, true, false, false);
     steps(2);
-    assertThat(refill.isComplete(node(D))).isTrue();
+    assertThat(monitor.isComplete(node(D))).isTrue();
     members.remove(E);
     assertThat(read(0)).isEqualTo(content(0));
   }
@@ -184,12 +203,12 @@ final class SetMembersTest {
     put(E, true, false, false, true);
 
     steps(2);
-    assertThat(refill.isComplete(node(D))).as("somebody has to take its place").isTrue();
+    assertThat(monitor.isComplete(node(D))).as("somebody has to take its place").isTrue();
 
     put(E, true, true, false, false);
-    assertThat(refill.isComplete(node(D))).as("E must not go now").isFalse();
+    assertThat(monitor.isComplete(node(D))).as("E must not go now").isFalse();
     steps(2);
-    assertThat(refill.isComplete(node(D))).isTrue();
+    assertThat(monitor.isComplete(node(D))).isTrue();
     members.remove(E);
     assertThat(read(0)).isEqualTo(content(0));
   }
@@ -203,20 +222,37 @@ final class SetMembersTest {
     disks[A].open(Collections.min(disks[A].list())).write(0, ByteBuffer.wrap(new byte[BLOCK]));
     put(D, false, true, true, false);
     put(E, true, false, false, true);
-    links.written = 0;
-    stopsAt = 20L * OBJECT;
-    assertThat(refill.step()).isFalse();
-    assertThat(links.written).as("it has passed the first object").isPositive();
+    fetched = 0;
+    bursts = 3;
+    steps(1);
+    assertThat(monitor.isComplete(node(D))).isFalse();
+    assertThat(fetched).as("it has passed the first object").isPositive();
 
     put(E, true, true, false, false);
-    stopsAt = Long.MAX_VALUE;
+    bursts = 1000;
     steps(4);
-    assertThat(refill.isComplete(node(D))).isTrue();
+    assertThat(monitor.isComplete(node(D))).isTrue();
     members.remove(E);
 
     for (int o = 0; o < objects; o++) {
       assertThat(read(o)).isEqualTo(content(o));
     }
+  }
+
+  @Test
+  void asksAgainForMoreObjectsThanItCanRemember() throws Exception {
+    write(30);
+    start(A, new SimBlockDisk(9));
+    serve();
+    put(E, true, false, false, true);
+    steps(2);
+    assertThat(monitor.isComplete(node(A))).isTrue();
+
+    put(E, true, true, false, false);
+    assertThat(monitor.isComplete(node(A))).isFalse();
+    steps(1);
+
+    assertHasAll(A, 30);
   }
 
   @Test
@@ -228,12 +264,12 @@ final class SetMembersTest {
     put(D, false, true, true, false);
     put(E, true, false, false, true);
     steps(20);
-    assertThat(refill.isComplete(node(D))).isTrue();
+    assertThat(monitor.isComplete(node(D))).isTrue();
 
     serve();
     put(E, true, true, false, false);
     steps(1);
-    assertThat(refill.isComplete(node(D))).isTrue();
+    assertThat(monitor.isComplete(node(D))).isTrue();
     members.remove(E);
 
     assertThat(read(0)).isEqualTo(content(0));
@@ -245,39 +281,21 @@ final class SetMembersTest {
     MemberId after = new MemberId("after");
     put(D, true, true, true, false);
     write(2);
-    assertThat(refill.share(node(D), before)).isLessThan(100);
+    assertThat(monitor.share(node(D), before)).isLessThan(100);
     steps(3);
-    assertThat(refill.share(node(D), before)).isEqualTo(100);
+    assertThat(monitor.share(node(D), before)).isEqualTo(100);
 
     members.remove(D); // which deletes its copy
-    disks[D] = new SimBlockDisk(9);
+    start(D, new SimBlockDisk(9));
     steps(2);
     put(D, false, true, true, false);
 
-    assertThat(refill.share(node(D), after)).isLessThan(100);
+    assertThat(monitor.share(node(D), after)).isLessThan(100);
     steps(1);
-    assertThat(refill.share(node(D), after)).isEqualTo(100);
+    assertThat(monitor.share(node(D), after)).isEqualTo(100);
     members.remove(E);
     spoilOwnCopy();
     assertThat(read(0)).isEqualTo(content(0));
-  }
-
-  @Test
-  void copiesNothingTwiceSinceAQuestionWasNotAnswered() throws Exception {
-    int objects = 30;
-    write(objects);
-    serve(); // all of that was written under a master before
-    steps(3);
-    put(D, false, true, true, false);
-    links.written = 0;
-    links.silentAfter = (long) objects * OBJECT;
-
-    assertThat(refill.step()).isFalse();
-    assertThat(refill.isComplete(node(D))).isFalse();
-    steps(1);
-
-    assertThat(refill.isComplete(node(D))).isTrue();
-    assertThat(links.written).isEqualTo((long) objects * OBJECT);
   }
 
   @Test
@@ -289,15 +307,15 @@ final class SetMembersTest {
     disks[A].open(Collections.min(disks[A].list())).write(0, ByteBuffer.wrap(new byte[BLOCK]));
     put(D, false, true, true, false);
     put(E, true, false, true, false); // it is being started anew
-    links.written = 0;
+    fetched = 0;
 
     steps(3);
-    assertThat(refill.isComplete(node(D))).isFalse();
-    assertThat(links.written).isLessThanOrEqualTo((long) objects * OBJECT);
+    assertThat(monitor.isComplete(node(D))).isFalse();
+    assertThat(fetched).isLessThan(2L * objects * OBJECT);
 
     put(E, true, true, true, false);
     steps(2);
-    assertThat(refill.isComplete(node(D))).isTrue();
+    assertThat(monitor.isComplete(node(D))).isTrue();
   }
 
   @Test
@@ -311,9 +329,9 @@ final class SetMembersTest {
       disks[bad]
           .open(Collections.max(disks[bad].list()))
           .write(0, ByteBuffer.wrap(new byte[BLOCK]));
-      links.changes = true;
+      changesOrder = true;
       assertThat(read(0)).isEqualTo(content(0));
-      links.changes = false;
+      changesOrder = false;
       byte[] first = Arrays.copyOf(content(0), BLOCK);
       disks[bad].open(Collections.max(disks[bad].list())).write(0, ByteBuffer.wrap(first));
     }
@@ -333,14 +351,14 @@ final class SetMembersTest {
 
     put(E, true, false, true, false);
 
-    assertThat(new FileCheck(store, FILE).from(0).notCompared()).isEqualTo(2);
+    assertThat(new FileCheck(store, FILE).from(0).notCompared()).isPositive();
   }
 
   @Test
   void whatACopyMayHaveThatIsAwayIsNoDamageUntilItIsBack() throws Exception {
     write(2);
     steps(3);
-    Scrub scrub = new Scrub(store, disk, Duration.ofDays(1), 0);
+    Scrub scrub = new Scrub(store.copy(), Duration.ofDays(1), 0);
     spoilOwnCopy();
     put(E, true, false, true, false); // it is being started anew
 
@@ -365,42 +383,26 @@ final class SetMembersTest {
     assertThat(read(0)).isEqualTo(content(0));
   }
 
-  @Test
-  void theNextMasterGoesOnWithAFillWhereTheOneBeforeWas() throws Exception {
-    int objects = 30;
-    write(objects);
-    serve();
-    steps(3);
-    put(D, false, true, true, false);
-    links.written = 0;
-    stopsAt = 20L * OBJECT;
-
-    assertThat(refill.step()).isFalse();
-    long first = links.written;
-    assertThat(first).isBetween(1L, (objects - 1L) * OBJECT);
-    stopsAt = Long.MAX_VALUE;
-    write(1); // again: the next master gives that to both
-    serve();
-    links.written = 0;
-    steps(2);
-
-    assertThat(refill.isComplete(node(D))).isTrue();
-    assertThat(links.written).isEqualTo((objects + 2L) * OBJECT - first);
-    members.remove(E);
-    spoilOwnCopies();
-    for (int o = 0; o < objects; o++) {
-      assertThat(read(o)).isEqualTo(content(o));
-    }
+  private void start(int i, SimBlockDisk with) {
+    start(i, with, "");
   }
 
-  private void start(int member, SimBlockDisk with) {
-    disks[member] = with;
-    incarnations[member] += disks.length;
+  private void start(int i, SimBlockDisk with, String membership) {
+    disks[i] = with;
+    nodes[i] =
+        new SimMember(
+            node(i),
+            membership,
+            with,
+            records.asOf(records.done()),
+            ++starts,
+            new Links(i),
+            () -> now);
   }
 
   private void assertHasAll(int member, int objects) throws Exception {
-    assertThat(refill.isComplete(node(member))).isTrue();
-    disks[A] = disks[member];
+    assertThat(monitor.isComplete(node(member))).isTrue();
+    start(A, disks[member].afterPowerLoss());
     members.clear();
     serve();
     for (int o = 0; o < objects; o++) {
@@ -409,16 +411,16 @@ final class SetMembersTest {
   }
 
   @Test
-  void aPlainRestartCopiesWhatCameSinceTheLastMarkAndNoMore() throws Exception {
+  void aPlainRestartFetchesNothing() throws Exception {
     write(10);
     steps(30);
     write(1);
-    links.written = 0;
+    fetched = 0;
 
     start(E, disks[E].afterKill());
     steps(2);
 
-    assertThat(links.written).isEqualTo(OBJECT);
+    assertThat(fetched).isZero();
     assertHasAll(E, 10);
   }
 
@@ -434,11 +436,11 @@ final class SetMembersTest {
 
     start(E, backup);
     put(E, true, true, true, false);
-    assertThat(refill.isComplete(node(E))).isFalse();
+    assertThat(monitor.isComplete(node(E))).isFalse();
 
-    links.written = 0;
+    fetched = 0;
     steps(1);
-    assertThat(links.written).isEqualTo(3L * OBJECT);
+    assertThat(fetched).isEqualTo(3L * OBJECT);
     assertHasAll(E, 3);
   }
 
@@ -458,46 +460,21 @@ final class SetMembersTest {
   }
 
   @Test
-  void aStateThatIsRestoredBehindTheQuestionGetsNoMark() throws Exception {
-    steps(15);
-    SimBlockDisk backup = disks[E].backup();
-    write(3);
-    links.beforeMark = () -> start(E, backup);
-    steps(15);
-    links.beforeMark = () -> {};
+  void aBackfillContinuesAfterARestartAndUnderAnotherMaster() throws Exception {
+    write(30);
+    put(D, false, true, true, false);
+    bursts = 1;
+    steps(6);
+    assertThat(monitor.share(node(D), new MemberId("d"))).isEqualTo(80);
 
+    start(D, disks[D].afterPowerLoss());
     serve();
     steps(2);
 
-    assertHasAll(E, 3);
-  }
-
-  @Test
-  void aFillGoesOnAfterARestartAndBeginsAnewWithAnOlderState() throws Exception {
-    int objects = 30;
-    for (int how = 0; how < 3; how++) {
-      SetMembersTest set = new SetMembersTest();
-      set.write(objects);
-      set.serve();
-      set.steps(3);
-      set.put(D, false, true, true, false);
-      set.links.written = 0;
-      set.stopsAt = 10L * OBJECT;
-      set.steps(1);
-      SimBlockDisk backup = set.disks[D].backup();
-      set.stopsAt = 20L * OBJECT;
-      set.steps(1);
-
-      set.start(D, how == 0 ? set.disks[D].afterKill() : backup);
-      set.stopsAt = Long.MAX_VALUE;
-      if (how == 2) {
-        set.serve();
-      }
-      set.steps(2);
-
-      assertThat(set.links.written > (long) objects * OBJECT).isEqualTo(how > 0);
-      set.assertHasAll(D, objects);
-    }
+    assertThat(fetched).isEqualTo(30L * OBJECT);
+    bursts = 1000;
+    steps(1);
+    assertHasAll(D, 30);
   }
 
   @Test
@@ -519,25 +496,125 @@ final class SetMembersTest {
   }
 
   @Test
-  void aMemberOfAnEarlierVersionIsGivenNothingWhenItIsUpgraded() throws Exception {
-    links.areEarlier = true;
+  void theMasterHealsAMemberOfAnOlderReleaseWhichKeepsItsProgress() throws Exception {
     write(3);
-    steps(30);
-    SimBlockDisk backup = disks[E].backup();
-    links.written = 0;
+    nodes[D].isOld = true;
+    put(D, false, true, true, false);
+    steps(3);
+    assertThat(monitor.isComplete(node(D))).isTrue();
 
-    links.areEarlier = false;
-    start(E, disks[E].afterKill());
+    start(D, disks[D].afterPowerLoss());
+    assertThat(nodes[D].report().state().completeTo()).isEqualTo(store.allocations().end());
+    steps(1);
+
+    assertHasAll(D, 3);
+  }
+
+  @Test
+  void aChangeOfMasterScansNoIndexAndReadsNoBlocks() throws Exception {
+    write(30);
+    steps(3);
+    write(2);
+    int scans = records.scans() + nodes[A].index.scans() + nodes[E].index.scans();
+
     serve();
-    steps(2);
-    assertThat(links.written).isZero();
+    steps(1);
 
+    assertThat(monitor.isComplete(node(A)) && monitor.isComplete(node(E))).isTrue();
+    assertThat(records.scans() + nodes[A].index.scans() + nodes[E].index.scans()).isEqualTo(scans);
+    assertThat(fetched).isZero();
+    assertThat(store.allocations().bytes()).isEqualTo(30L * OBJECT);
+  }
+
+  @Test
+  void aMemberThatReturnsFetchesWhatItMissedAndFreesWhatWasDeleted() throws Exception {
+    put(D, true, true, true, false);
     write(4);
-    steps(30);
-    start(E, backup);
-    serve();
     steps(2);
-    assertHasAll(E, 4);
+    put(D, true, false, true, false);
+    write(3);
+    steps(1);
+    pushed = 0;
+
+    put(D, true, true, true, false);
+    steps(1);
+
+    assertThat(disks[D].allocatedBlocks()).isEqualTo(4 * OBJECT / BLOCK);
+    assertThat(pushed).isZero();
+    assertHasAll(D, 4);
+  }
+
+  @Test
+  void aCopyIsVerifiedAgainUnderANewMembership() throws Exception {
+    write(2);
+    steps(3);
+    loseBlock(E, 1);
+
+    start(E, disks[E].afterKill(), "rejoined");
+    steps(1);
+
+    assertHasAll(E, 2);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  @Timeout(value = 60, threadMode = Timeout.ThreadMode.SEPARATE_THREAD)
+  void aSyncWithoutAQuorumIsRefusedAndCanBeRetried(boolean isFull) throws Exception {
+    put(D, true, false, true, false);
+    put(E, true, isFull, true, false);
+    areOthersFull = isFull;
+    FileObjects file = store.open(FILE);
+    file.write(0, 0, MemorySegment.ofArray(content(0)));
+
+    for (int i = 0; i < 2; i++) {
+      Throwable refusal = file.sync(Durability.SYNC).toCompletableFuture().exceptionNow();
+      assertThat(StoreFailure.errnoOf(refusal)).isEqualTo(isFull ? Errno.ENOSPC : Errno.EBUSY);
+      file.notCommitted();
+    }
+    assertThat(monitor.reasonToStepDown().isPresent()).isEqualTo(!isFull);
+
+    put(E, true, true, true, false);
+    areOthersFull = false;
+    assertThat(file.sync(Durability.SYNC).toCompletableFuture()).isCompleted();
+    assertThat(nodes[E].holdsAll(records)).isTrue();
+  }
+
+  @Test
+  void aDamagedIndexIsBusyAndEndsTheMastershipWhileAnotherMemberHasAGoodOne() throws Exception {
+    write(1);
+    steps(1);
+    records.failReads(Optional.of(StoreException.Kind.CORRUPT));
+
+    assertThatThrownBy(() -> read(0))
+        .isInstanceOfSatisfying(
+            StoreFailure.class, e -> assertThat(e.errno()).isEqualTo(Errno.EBUSY));
+    assertThat(monitor.reasonToStepDown()).contains("its index is damaged");
+
+    nodes[E].index.failReads(Optional.of(StoreException.Kind.CORRUPT));
+    steps(1);
+    assertThatThrownBy(() -> read(0))
+        .isInstanceOfSatisfying(
+            StoreFailure.class, e -> assertThat(e.errno()).isEqualTo(Errno.EIO));
+    assertThat(monitor.reasonToStepDown()).isEmpty();
+    assertThat(monitor.isComplete(node(E))).isFalse();
+  }
+
+  @Test
+  void aMasterWhoseDiskHangsStepsDown() throws Exception {
+    steps(1);
+    List<Optional<String>> reasons = new ArrayList<>();
+    disks[A].duringForce(
+        () -> {
+          reasons.add(monitor.reasonToStepDown());
+          now += Duration.ofSeconds(10).toNanos();
+          reasons.add(monitor.reasonToStepDown());
+        });
+
+    write(1);
+
+    assertThat(reasons)
+        .containsExactly(Optional.empty(), Optional.of("its data disk does not respond"));
+    assertThat(monitor.reasonToStepDown()).isEmpty();
   }
 
   /** An object of one block, and with a sync of its own. */
@@ -588,106 +665,6 @@ final class SetMembersTest {
     assertHasBlocks(D, 12);
   }
 
-  @Test
-  void whoLacksManyRangesIsGivenWhatIsSyncedAndNotInTheIndexYet() throws Exception {
-    FileObjects late = store.open(new FileId(FILE.volume(), 3));
-    late.write(0, 0, MemorySegment.ofArray(content(50)));
-    writeToOneAtATime();
-
-    steps(2);
-
-    assertThat(refill.isComplete(node(D))).isTrue();
-    ByteBuffer there = ByteBuffer.allocate(OBJECT);
-    disks[D].open(Collections.max(disks[D].list())).read(0, there);
-    assertThat(there.array()).isEqualTo(content(50));
-  }
-
-  @Test
-  void aNewcomerIsGivenNothingTwiceThoughTheIndexHasAnotherOrder() throws Exception {
-    int objects = 32;
-    for (int i = 0; i < objects; i++) {
-      writeBlock(i / 2 + i % 2 * objects / 2);
-    }
-    steps(2);
-    put(D, false, true, true, false);
-    links.written = 0;
-
-    for (int i = 1; i <= 5; i++) {
-      stopsAt = i * 8L * BLOCK;
-      steps(1);
-    }
-
-    assertThat(links.written).isEqualTo((long) objects * BLOCK);
-    assertHasBlocks(D, objects);
-  }
-
-  @Test
-  void aMemberThatIsPutBackToAnEarlierVersionKeepsWhatItHas() throws Exception {
-    write(3);
-    steps(30);
-    links.written = 0;
-
-    links.areEarlier = true;
-    start(E, disks[E].afterKill());
-    steps(2);
-    assertThat(links.written).isZero();
-
-    write(4);
-    steps(3);
-    assertThat(links.written).as("it is not begun anew").isEqualTo(4L * OBJECT);
-    assertHasAll(E, 4);
-  }
-
-  @Test
-  void saysOnceWhyAMemberTakesNoMark() throws Exception {
-    write(2);
-    steps(3);
-    put(D, false, true, true, false);
-    links.refusesMarks = true;
-    Logger logger = (Logger) LoggerFactory.getLogger(Refill.class);
-    ListAppender<ILoggingEvent> log = new ListAppender<>();
-    log.start();
-    Level before = logger.getLevel();
-    logger.setLevel(Level.WARN);
-    logger.addAppender(log);
-    try {
-      steps(3);
-    } finally {
-      logger.detachAppender(log);
-      logger.setLevel(before);
-    }
-
-    assertThat(log.list)
-        .filteredOn(e -> e.getThreadName().equals(Thread.currentThread().getName()))
-        .filteredOn(e -> e.getLevel() == Level.WARN)
-        .map(ILoggingEvent::getFormattedMessage)
-        .singleElement()
-        .asString()
-        .contains("event=not-marked", "no room for a note");
-  }
-
-  /** To close memory that threads share stops all of them. */
-  @Test
-  void aWalkSharesItsMemoryWithNobody() throws Exception {
-    write(1);
-    Thread other = new Thread(() -> {});
-
-    var unused =
-        store
-            .blocks()
-            .visit(
-                StoredBlocks.Walk.of(0, Long.MAX_VALUE, Optional.empty()),
-                () -> true,
-                (segment, offset, bytes) -> assertThat(bytes.isAccessibleBy(other)).isFalse());
-  }
-
-  private void spoilOwnCopies() throws IOException {
-    for (int segment : disks[A].list()) {
-      BlockFile own = disks[A].open(segment);
-      own.write(0, ByteBuffer.wrap(new byte[(int) own.sizeBytes()]));
-    }
-  }
-
   /** Whichever write or sync it is: the next attempt must not take what is in memory for it. */
   @Test
   void aMasterThatFillsItselfHasAllOnItsDiskWhateverFailed() throws Exception {
@@ -696,15 +673,15 @@ final class SetMembersTest {
       SetMembersTest set = new SetMembersTest();
       set.write(objects);
       set.steps(3);
-      set.disks[A] = new SimBlockDisk(after);
+      set.start(A, new SimBlockDisk(after));
       set.serve();
-      assertThat(set.store.blocks().bytes()).isEqualTo((long) objects * OBJECT);
+      assertThat(set.store.allocations().bytes()).isEqualTo((long) objects * OBJECT);
       set.disks[A].inject(SimBlockDisk.Fault.IO_ERROR, after);
       set.steps(5);
-      assertThat(set.store.blocks().bytes()).isEqualTo((long) objects * OBJECT);
-      assertThat(set.refill.isComplete(node(A))).isTrue();
+      assertThat(set.store.allocations().bytes()).isEqualTo((long) objects * OBJECT);
+      assertThat(set.monitor.isComplete(node(A))).isTrue();
 
-      set.disks[A] = set.disks[A].afterPowerLoss();
+      set.start(A, set.disks[A].afterPowerLoss());
       set.members.clear();
       set.serve();
 
@@ -768,7 +745,7 @@ final class SetMembersTest {
 
     steps(3);
 
-    assertThat(refill.isComplete(node(A))).isTrue();
+    assertThat(monitor.isComplete(node(A))).isTrue();
     for (int member : List.of(A, D, E)) {
       assertThat(firstObjectOn(member)).as("member %d", member).isEqualTo(bytes);
     }
@@ -800,11 +777,14 @@ final class SetMembersTest {
     writeToAll(bytes, byOldRelease);
     loseBlock(A, 1);
     loseBlock(E, 1);
+    start(A, disks[A].afterKill());
+    start(E, disks[E].afterKill());
+    serve();
     put(D, true, false, true, false);
 
     steps(3);
 
-    assertThat(refill.isComplete(node(A))).isFalse();
+    assertThat(monitor.isComplete(node(A))).isFalse();
     assertThatThrownBy(() -> read(0))
         .isInstanceOfSatisfying(
             StoreFailure.class, e -> assertThat(e.errno()).isEqualTo(Errno.EBUSY));
@@ -834,7 +814,7 @@ final class SetMembersTest {
     serve();
     steps(3);
 
-    assertThat(refill.isComplete(node(A))).isTrue();
+    assertThat(monitor.isComplete(node(A))).isTrue();
     assertThat(read(0)).containsOnly(0);
   }
 
@@ -862,60 +842,30 @@ final class SetMembersTest {
     assertThat(content.locate(0, 0, 2 * BLOCK).places()).isEmpty();
   }
 
-  /** To the disks of the others. */
-  private final class Links implements Copies {
-    long written;
-
-    /** Every other time they are told in another order. */
-    boolean changes;
-
+  private final class Links extends SimLinks {
+    private final int self;
     private int order;
 
-    /** The others are of a version that knows no marks. */
-    boolean areEarlier;
-
-    boolean refusesMarks;
-
-    Runnable beforeMark = () -> {};
-
-    /** The first question for a copy is not answered when so much was written. */
-    long silentAfter = Long.MAX_VALUE;
-
-    private interface Work {
-      void on(BlockFile file) throws IOException;
+    Links(int self) {
+      this.self = self;
     }
 
     @Override
     public List<Member> members() {
-      List<Member> all = List.copyOf(members.values());
-      order = changes ? order + 1 : 0;
+      List<Member> all = new ArrayList<>(members.values());
+      all.add(new Member(node(A), true, true, true, false));
+      all.removeIf(m -> m.node().equals(node(self)));
+      order = changesOrder ? order + 1 : 0;
       return order / 2 % 2 == 0 ? all : all.reversed();
     }
 
     @Override
-    public int view() {
-      return 1;
-    }
-
-    @Override
-    public long freeBytes() {
-      return 1L << 30;
-    }
-
-    private int of(NodeId node) throws IOException {
+    <T> CompletionStage<T> ask(NodeId node, Question<T> question) {
       int i = (int) node.uuid().getLeastSignificantBits() - 1;
-      if (!members.containsKey(i) || !members.get(i).isThere()) {
-        throw new IOException("no answer");
-      }
-      return i;
-    }
-
-    private CompletionStage<Long> at(NodeId node, int segment, Work work) {
       try {
-        int i = of(node);
-        boolean isThere = disks[i].list().contains(segment);
-        work.on(isThere ? disks[i].open(segment) : disks[i].create(segment));
-        return CompletableFuture.completedFuture(incarnations[i]);
+        return isThere(i)
+            ? CompletableFuture.completedFuture(question.to(nodes[i]))
+            : CompletableFuture.failedFuture(new IOException("no answer"));
       } catch (IOException e) {
         return CompletableFuture.failedFuture(e);
       }
@@ -923,79 +873,19 @@ final class SetMembersTest {
 
     @Override
     public CompletionStage<Long> write(NodeId node, int segment, long at, MemorySegment bytes) {
-      written += bytes.byteSize();
-      return at(node, segment, f -> f.write(at, bytes.asByteBuffer()));
-    }
-
-    @Override
-    public CompletionStage<Long> sync(NodeId node, int segment) {
-      return at(node, segment, BlockFile::force);
-    }
-
-    @Override
-    public CompletionStage<Long> identity(NodeId node) {
-      try {
-        return CompletableFuture.completedFuture(CopyId.of(disks[of(node)]));
-      } catch (IOException e) {
-        return CompletableFuture.failedFuture(e);
-      }
-    }
-
-    @Override
-    public CompletionStage<Void> mark(NodeId node, CopyState seen, CopyState next) {
-      try {
-        beforeMark.run();
-        if (refusesMarks) {
-          throw new IOException("no room for a note");
-        }
-        CopyState.advance(disks[of(node)], incarnations[of(node)], seen, next);
-        return CompletableFuture.completedFuture(null);
-      } catch (IOException e) {
-        return CompletableFuture.failedFuture(e);
-      }
-    }
-
-    @Override
-    public CompletionStage<Optional<CopyState>> state(NodeId node) {
-      try {
-        if (written >= silentAfter) {
-          silentAfter = Long.MAX_VALUE;
-          throw new IOException("no answer");
-        }
-        CopyState state = CopyState.of(disks[of(node)], incarnations[of(node)]);
-        return CompletableFuture.completedFuture(Optional.of(state).filter(s -> !areEarlier));
-      } catch (IOException e) {
-        return CompletableFuture.failedFuture(e);
-      }
-    }
-
-    @Override
-    public CompletionStage<List<Integer>> segments(NodeId node, int from) {
-      try {
-        return CompletableFuture.completedFuture(
-            disks[of(node)].list().stream().filter(s -> s >= from).toList());
-      } catch (IOException e) {
-        return CompletableFuture.failedFuture(e);
-      }
+      pushed += bytes.byteSize();
+      return areOthersFull
+          ? request(
+              node,
+              m -> {
+                throw new NoSpaceException("full");
+              })
+          : super.write(node, segment, at, bytes);
     }
 
     @Override
     public CompletionStage<Void> read(NodeId node, int segment, long at, MemorySegment into) {
-      return at(node, segment, f -> f.read(at, into.asByteBuffer())).thenAccept(ignored -> {});
-    }
-
-    @Override
-    public void free(NodeId node, int segment, List<ByteRange> ranges) {
-      var unused = at(node, segment, f -> f.punch(ranges));
-    }
-
-    @Override
-    public void delete(NodeId node, int segment) {
-      try {
-        disks[of(node)].delete(segment);
-      } catch (IOException e) {
-        // It takes space.
-      }
+      return super.read(node, segment, at, into).thenRun(() -> fetched += into.byteSize());
     }
   }
 }

@@ -9,17 +9,17 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.replica.ByteRange;
+import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.stream.Reference;
 import io.troupe.actors.stream.Transfer;
 import io.troupe.lsm.Durability;
-import io.troupe.lsm.disk.NoSpaceException;
+import io.troupe.lsm.StoreException;
 import io.troupe.lsm.replicated.MemberId;
+import io.troupe.osd.move.Question;
 import io.troupe.osd.set.CopiedDisk;
-import io.troupe.osd.set.Copies;
-import io.troupe.osd.set.CopyId;
 import io.troupe.osd.set.CopyState;
-import io.troupe.osd.set.Refill;
+import io.troupe.osd.set.MemberReport;
+import io.troupe.osd.set.SetMonitor;
 import io.troupe.testkit.Seeds;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -43,6 +43,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.LongAdder;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -61,11 +62,8 @@ class SetSimTest {
   /** Fewer writes than may be on their way to a member. */
   private static final int MOST_LATE = 8;
 
-  /** So few that what a member lacks is often taken for more. */
-  private static final int MOST_RANGES = 2;
-
-  /** In which a master notes once how far all are. */
-  private static final int QUIET_STEPS = 15;
+  /** More steps than any member needs to heal or reclaim. */
+  private static final int ENOUGH = 500;
 
   private static final int OBJECT = 16 * 4096;
   private static final int OBJECTS = 3;
@@ -98,7 +96,7 @@ class SetSimTest {
   void missesARuleThatIsLeftOut() {
     for (Mutant m : Mutant.values()) {
       if (m != Mutant.NONE && m != Mutant.ABSENT_IS_LOST) {
-        long first = m == Mutant.VOTES_TOO_EARLY ? 98 : 1; // saves a long search
+        long first = m == Mutant.VOTES_TOO_EARLY ? 113 : 1; // saves a long search
         assertThat(Seeds.anyFails(first, 1_000, seed -> new Run(seed, m).go()))
             .as(m.name())
             .isTrue();
@@ -115,7 +113,7 @@ class SetSimTest {
     COPIES_NOT_SYNCED,
     /** A member that was started anew passes for the one before. */
     SAME_INCARNATION,
-    /** What a member lacks is copied by nobody. */
+    /** Members do not fetch what they lack. */
     NOT_REFILLED,
     /** Who has the log counts as complete. */
     VOTES_TOO_EARLY,
@@ -123,20 +121,28 @@ class SetSimTest {
     NOT_SCRUBBED,
     /** Readers that are sent to a member take what that has. */
     TRUSTED,
-    /** Who has the same name has what was noted of it. */
+    /** A restored copy keeps its newer watermark. */
     NOT_MARKED,
-    /** Who was started anew has all that it has confirmed since its last mark. */
+    /** Who was started anew has all that it has confirmed. */
     RESTART_NOT_DOUBTED,
     /** A member says that it has written what found no room. */
-    FULL_TAKES_ALL
+    FULL_TAKES_ALL,
+    /** A checkpoint covers blocks that are not committed yet. */
+    SETTLED_TOO_EARLY,
+    /** Members do not see which objects the log changes. */
+    CHANGES_NOT_OBSERVED,
+    /** Members read their index while a snapshot is being installed. */
+    READS_PARTIAL_INDEX,
+    /** Members keep what was deleted while they were away. */
+    NOT_RECLAIMED
   }
 
   private static final class Run {
     private final Random random;
     private final Mutant mutant;
     private final SimBlockDisk[] disks = new SimBlockDisk[NODES];
-    private final long[] incarnations = new long[NODES];
-    private final List<Map<Integer, BlockFile>> open = new ArrayList<>();
+    private final SimMember[] nodes = new SimMember[NODES];
+    private long now;
     private SimRecords records = new SimRecords();
     private final List<Integer> voters = new ArrayList<>(List.of(0, 1, 2));
 
@@ -168,14 +174,17 @@ class SetSimTest {
     /** Somebody is given what he lacks, and others write meanwhile. */
     private boolean refilling;
 
+    private boolean listsLearner;
+
     /** Whether who is asked may answer much later, and do nothing before. */
     private boolean mayBeLate;
 
     private final List<Runnable> late = new ArrayList<>();
     private int master;
+    private int tenures;
     private CopiedDisk disk;
     private ObjectStore store;
-    private Refill refill;
+    private SetMonitor monitor;
     private final FileObjects[] files = new FileObjects[FILES];
 
     /**
@@ -211,8 +220,8 @@ class SetSimTest {
       this.mutant = mutant;
       for (int i = 0; i < disks.length; i++) {
         disks[i] = new SimBlockDisk(random.nextLong());
-        incarnations[i] = random.nextLong();
-        open.add(new HashMap<>());
+        start(i, new SimRecords());
+        nodes[i].isOld = seed % 4 == 0; // until it restarts or serves
       }
       for (int b = 0; b < FILES * OBJECTS * OBJECT / BLOCK; b++) {
         blocks.add(new ArrayList<>(List.of(new byte[BLOCK])));
@@ -238,14 +247,9 @@ class SetSimTest {
       loses = false;
       makeRoom();
       verify();
-      for (int f = 0; f < FILES; f++) {
-        sync(f);
-      }
-      answerLate();
-      for (int i = 0; mutant != Mutant.NOT_REFILLED && !refill.step(); i++) {
-        assertThat(i).isLessThan(5);
-      }
+      syncAll();
       if (mutant != Mutant.NOT_REFILLED) {
+        converge();
         requireEqualCopies();
         requireNothingLeft();
         rot();
@@ -254,77 +258,128 @@ class SetSimTest {
       int last = voters.get(random.nextInt(voters.size()));
       for (int i = 0; i < NODES; i++) {
         if (i != last) {
-          disks[i] = new SimBlockDisk(random.nextLong());
-          open.get(i).clear();
+          loseDisk(i);
         }
       }
       serve(last);
       verify();
     }
 
-    /** Who counts as complete has all that the index refers to on its disk, before any scrub. */
+    /** A member that counts as complete has all referenced blocks on its disk, before any scrub. */
     private void requireEqualCopies() throws IOException {
-      Map<Integer, SimBlockDisk> durable = new HashMap<>();
-      for (int i : voters) {
-        if (refill.isComplete(node(i))) {
-          durable.put(i, disks[i].backup());
+      for (int i : members()) {
+        if (i != away && monitor.isComplete(node(i))) {
+          assertThat(nodes[i].holdsAll(records)).as("member %d is complete", i).isTrue();
         }
-      }
-      StoredBlocks.Target compare =
-          (segment, offset, right) -> {
-            for (Map.Entry<Integer, SimBlockDisk> copy : durable.entrySet()) {
-              ByteBuffer is = ByteBuffer.allocate((int) right.byteSize());
-              if (copy.getValue().list().contains(segment)) { // zeros need no segment
-                copy.getValue().open(segment).read(offset, is);
-              }
-              if (is.clear().mismatch(right.asByteBuffer()) >= 0) {
-                throw new AssertionError(copy.getKey() + " lacks blocks of segment " + segment);
-              }
-            }
-          };
-      StoredBlocks.Walk walk = StoredBlocks.Walk.of(0, Long.MAX_VALUE, Optional.empty());
-      while (!walk.isDone()) {
-        walk = store.blocks().visit(walk, () -> true, compare);
       }
     }
 
-    /** Who was away is told again what to delete. */
-    private void requireNothingLeft() throws IOException {
-      refill = new Refill(node(master), disk, store.blocks(), () -> true, MOST_RANGES);
-      for (int i = 0; !refill.step(); i++) {
-        assertThat(i).isLessThan(5);
+    private List<Integer> members() {
+      return IntStream.range(0, NODES)
+          .filter(i -> i == learner || voters.contains(i))
+          .boxed()
+          .toList();
+    }
+
+    private void start(int i, SimRecords index) {
+      long incarnation = mutant == Mutant.SAME_INCARNATION ? 0 : random.nextLong();
+      nodes[i] =
+          new SimMember(
+              node(i), "" + joined[i], disks[i], index, incarnation, new Links(i), () -> now);
+      nodes[i].observesChanges = mutant != Mutant.CHANGES_NOT_OBSERVED;
+    }
+
+    private void syncAll() {
+      for (int f = 0; f < FILES; f++) {
+        sync(f);
       }
-      for (int i : voters) {
-        assertThat(disks[master].list()).containsAll(disks[i].list());
+    }
+
+    /** Without faults, all members become complete. */
+    private void converge() {
+      syncAll();
+      answerLate();
+      for (int i = 0; !round(true) || i == 0; i++) {
+        assertThat(i).as("rounds until all are complete").isLessThan(20);
       }
+    }
+
+    /** Lets the members and the master work, and returns whether all members are complete. */
+    private boolean round(boolean isThorough) {
+      now +=
+          Duration.ofSeconds(isThorough ? 20 : random.nextInt(8) == 0 ? 700 : random.nextInt(8))
+              .toNanos();
+      if (mutant == Mutant.SETTLED_TOO_EARLY) {
+        var unused =
+            store.allocations().publish(new Checkpoint(store.allocations().end(), 0, Map.of()));
+      }
+      for (int i : members()) {
+        work(
+            i,
+            isThorough || random.nextBoolean() ? ENOUGH : random.nextInt(3),
+            !isThorough && i != master && random.nextInt(10) == 0);
+      }
+      listsLearner = true;
+      var unused = monitor.healLegacyMembers();
+      monitor.step();
+      listsLearner = false;
+      return away < 0 && members().stream().allMatch(i -> monitor.isComplete(node(i)));
+    }
+
+    private void work(int i, int steps, boolean installsSnapshot) {
+      SimMember node = nodes[i];
+      node.follow(
+          records, i == away ? 0 : steps == ENOUGH ? Integer.MAX_VALUE : random.nextInt(10));
+      node.index.hideObjects(installsSnapshot);
+      if (installsSnapshot && mutant != Mutant.READS_PARTIAL_INDEX) {
+        node.index.failReads(Optional.of(StoreException.Kind.OVERLOADED));
+      }
+      node.heal(steps);
+      node.reclaim(mutant == Mutant.NOT_RECLAIMED ? 0 : 4 * steps);
+      node.index.hideObjects(false);
+      node.index.failReads(Optional.empty());
+    }
+
+    /** A member that returns frees all blocks that the index does not refer to. */
+    private void requireNothingLeft() {
+      int member = other();
+      restart(member);
+      converge();
+      assertThat(disks[member].allocatedBlocks()).isLessThanOrEqualTo(records.liveBlocks());
     }
 
     /** While all have everything no reader notices, and it is put right. */
-    private void rot() throws IOException {
+    private void rot() throws IOException, StoreFailure {
       loses = false;
       makeRoom();
       if (away >= 0 || (mutant != Mutant.NONE && mutant != Mutant.NOT_SCRUBBED)) {
         return;
       }
-      for (int f = 0; f < FILES; f++) {
-        sync(f);
-      }
-      if (!refill()) {
+      converge();
+      requireEqualCopies();
+      int member = voters.get(random.nextInt(voters.size()));
+      damage(member);
+      readAny(random.nextInt(FILES));
+      if (mutant == Mutant.NOT_SCRUBBED) {
         return;
       }
-      requireEqualCopies();
-      damage(voters.get(random.nextInt(voters.size())));
-      readAny(random.nextInt(FILES));
-      if (mutant != Mutant.NOT_SCRUBBED) {
+      if (nodes[member].isOld || random.nextInt(4) == 0) {
+        check();
+      } else {
         refilling = true;
-        scrub();
+        scrub(member);
         refilling = false;
-        // What members were just being given then is looked at the next time.
-        answerLate();
-        for (int i = 0; !refill.step(); i++) {
-          assertThat(i).isLessThan(5);
+        converge();
+      }
+    }
+
+    private void check() throws StoreFailure {
+      for (int f = 0; f < FILES; f++) {
+        for (long next = 0; next != Long.MAX_VALUE; ) {
+          ReplicaExtents checked = files[f].check(next);
+          assertThat(checked.damaged() + checked.notCompared()).isZero();
+          next = checked.nextObject();
         }
-        scrub();
       }
     }
 
@@ -340,17 +395,18 @@ class SetSimTest {
       }
     }
 
-    /** All is read once. */
-    private void scrub() throws IOException {
-      disk.removeNote(ScrubNote.NAME);
-      Scrub scrub = new Scrub(store, disk, Duration.ofDays(1), 0);
-      long now = 0;
-      while (disk.readNote(ScrubNote.NAME)
+    /** A member reads all of its copy once. */
+    private void scrub(int member) throws IOException {
+      disks[member].removeNote(ScrubNote.NAME);
+      Scrub scrub = new Scrub(nodes[member].member.stored(), Duration.ofDays(1), 0);
+      long millis = 0;
+      while (disks[member]
+          .readNote(ScrubNote.NAME)
           .flatMap(ScrubNote::decode)
           .filter(n -> n.next().isEmpty())
           .isEmpty()) {
-        now += 1 + scrub.step(now, false, bytes -> {}).toMillis();
-        assertThat(now).isLessThan(Duration.ofDays(1).toMillis());
+        millis += 1 + scrub.step(millis, false, bytes -> {}).toMillis();
+        assertThat(millis).isLessThan(Duration.ofDays(1).toMillis());
       }
       assertThat(scrub.damaged()).isZero();
     }
@@ -395,7 +451,12 @@ class SetSimTest {
     private boolean refill() throws IOException {
       refilling = true;
       try {
-        return refill.step();
+        boolean isWhole = false;
+        for (int i = random.nextInt(3); i >= 0; i--) {
+          isWhole = round(false);
+          requireEqualCopies();
+        }
+        return isWhole;
       } finally {
         refilling = false;
       }
@@ -456,38 +517,36 @@ class SetSimTest {
 
     private boolean isReady(int member) {
       MemberId as = new MemberId(member + "/" + joined[member]);
-      return refill.share(node(member), as) == 100 || mutant == Mutant.VOTES_TOO_EARLY;
+      return monitor.share(node(member), as) == 100 || mutant == Mutant.VOTES_TOO_EARLY;
     }
 
     private void loseDisk(int member) {
       disks[member] = new SimBlockDisk(random.nextLong());
-      open.get(member).clear();
-      incarnations[member] = random.nextLong();
+      start(member, new SimRecords());
     }
 
     private void restart(int member) {
       boolean power = random.nextBoolean();
       disks[member] = power ? disks[member].afterPowerLoss() : disks[member].afterKill();
-      open.get(member).clear();
-      if (mutant != Mutant.SAME_INCARNATION) {
-        incarnations[member] = random.nextLong();
-      }
+      start(member, nodes[member].index);
     }
 
     /** A disk is exchanged, while the others have everything. */
     private void forgetAll(int member) throws IOException {
       loses = false;
-      if (away < 0 && mutant != Mutant.NOT_REFILLED && refill.step()) {
+      if (away < 0 && mutant != Mutant.NOT_REFILLED && isWhole()) {
         loseDisk(member);
       }
     }
 
-    private void backUp() throws IOException {
-      for (int i = random.nextInt(QUIET_STEPS);
-          i > 0 && !loses && mutant != Mutant.NOT_REFILLED;
-          i--) {
-        boolean ignored = refill.step();
+    private boolean isWhole() throws IOException {
+      if (full < 0 && random.nextBoolean()) {
+        converge();
       }
+      return refill();
+    }
+
+    private void backUp() throws IOException {
       int member = voters.get(random.nextInt(voters.size()));
       backups.put(member, disks[member].backup());
     }
@@ -497,12 +556,16 @@ class SetSimTest {
       int member = voters.stream().filter(backups::containsKey).findFirst().orElse(-1);
       loses = false;
       makeRoom();
-      if (away >= 0 || member < 0 || mutant == Mutant.NOT_REFILLED || !refill.step()) {
+      if (away >= 0 || member < 0 || mutant == Mutant.NOT_REFILLED || !isWhole()) {
         return;
       }
       requireEqualCopies();
-      loseDisk(member);
+      Optional<byte[]> mark = disks[member].readNote("mark");
       disks[member] = Objects.requireNonNull(backups.remove(member));
+      if (mutant == Mutant.NOT_MARKED && mark.isPresent()) {
+        disks[member].writeNote("mark", mark.get());
+      }
+      start(member, nodes[member].index);
       if (member == master) {
         records = records.afterKill(random);
         late.clear();
@@ -527,6 +590,7 @@ class SetSimTest {
 
     /** The master leaves, and a replica that may have missed its syncs takes over. */
     private void failOverToStaleReplica() throws IOException, StoreFailure {
+      makeRoom();
       for (int f = 0; f < FILES; f++) {
         sync(f);
       }
@@ -573,8 +637,16 @@ class SetSimTest {
       master = next;
       loses = false;
       records.hold(false);
+      nodes[next].lead(records);
+      int tenure = ++tenures;
       disk =
-          new CopiedDisk(disks[next], new Links(), notes(), Duration.ZERO, this::waits, why -> {});
+          new CopiedDisk(
+              nodes[next].member,
+              new Links(next),
+              notes(),
+              Duration.ZERO,
+              () -> tenure == tenures && waits(),
+              why -> {});
       store =
           new ObjectStore(
               SET,
@@ -585,7 +657,7 @@ class SetSimTest {
               () -> Instant.ofEpochSecond(1_000_000),
               Runnable::run,
               Runnable::run);
-      refill = new Refill(node(next), disk, store.blocks(), () -> true, MOST_RANGES);
+      monitor = new SetMonitor(disk, store);
       for (int f = 0; f < FILES; f++) {
         files[f] = store.open(file(f));
       }
@@ -616,11 +688,6 @@ class SetSimTest {
         @Override
         public Optional<byte[]> read(String note) {
           return Optional.ofNullable(all.get(note));
-        }
-
-        @Override
-        public List<String> all(String prefix) {
-          return all.keySet().stream().filter(n -> n.startsWith(prefix)).toList();
         }
 
         @Override
@@ -677,10 +744,24 @@ class SetSimTest {
     }
 
     private void sync(int f) {
+      boolean wasFull = full >= 0;
       CompletableFuture<Void> done = files[f].sync(Durability.SYNC).toCompletableFuture();
+      if (commits(f, done, wasFull)) {
+        settle(f);
+      }
+    }
+
+    /** A commit is refused only while a member is full, and is then retried by a later sync. */
+    private boolean commits(int f, CompletableFuture<Void> done, boolean wasFull) {
+      if (done.isCompletedExceptionally()) {
+        assertThat(done.exceptionNow()).hasCauseInstanceOf(NoQuorumException.class);
+        assertThat(wasFull || loses).isTrue();
+        files[f].notCommitted();
+        return false;
+      }
       assertThat(done).isCompleted();
       files[f].committed();
-      settle(f);
+      return true;
     }
 
     /** Only the newest counts from now on. */
@@ -703,6 +784,7 @@ class SetSimTest {
         makeRoom(); // it takes of the reserve
       }
       CompletableFuture<Void> done;
+      boolean wasFull = full >= 0;
       try {
         done =
             files[f].truncate(files[f].truncateEpoch() + 1, size, LOCATION).toCompletableFuture();
@@ -710,8 +792,9 @@ class SetSimTest {
         requireBusy(e);
         return;
       }
-      assertThat(done).isCompleted();
-      files[f].committed();
+      if (!commits(f, done, wasFull)) {
+        return;
+      }
       for (int b = size / BLOCK; b < OBJECTS * OBJECT / BLOCK; b++) {
         List<byte[]> may = block(f, b / (OBJECT / BLOCK), b % (OBJECT / BLOCK));
         int kept = Math.max(0, size - b * BLOCK);
@@ -826,7 +909,21 @@ class SetSimTest {
 
     // ---- the ways to the others
 
-    private final class Links implements Copies {
+    private final class Links extends SimLinks {
+      private final int self;
+
+      Links(int self) {
+        this.self = self;
+      }
+
+      @Override
+      public List<Member> peers() {
+        return Run.this.members().stream()
+            .filter(i -> i != self)
+            .map(i -> member(i, false))
+            .toList();
+      }
+
       @Override
       public List<Member> members() {
         List<Member> members = new ArrayList<>();
@@ -835,7 +932,7 @@ class SetSimTest {
             members.add(member(i, !hasWitness || i != away));
           }
         }
-        if (learner >= 0 && (refilling || random.nextInt(8) > 0)) { // it is passed over at times
+        if (learner >= 0 && (listsLearner || random.nextInt(8) > 0)) { // it is passed over at times
           members.add(member(learner, false));
         }
         return members;
@@ -844,30 +941,6 @@ class SetSimTest {
       private Member member(int i, boolean votes) {
         boolean isWanted = i != leaving;
         return new Member(node(i), votes, i != away, isWanted, !isWanted && i == away && isGone);
-      }
-
-      @Override
-      public int view() {
-        return 1;
-      }
-
-      @Override
-      public long freeBytes() {
-        return 1L << 30;
-      }
-
-      private BlockFile file(int i, int segment) throws IOException {
-        BlockFile known = open.get(i).get(segment);
-        if (known == null) {
-          known =
-              disks[i].list().contains(segment) ? disks[i].open(segment) : disks[i].create(segment);
-          open.get(i).put(segment, known);
-        }
-        return known;
-      }
-
-      private interface Work {
-        void on(BlockFile file) throws IOException;
       }
 
       private interface Task {
@@ -898,37 +971,43 @@ class SetSimTest {
         }
       }
 
-      private CompletionStage<Long> at(NodeId member, int segment, Work work) {
+      @Override
+      <T> CompletionStage<T> ask(NodeId member, Question<T> question) {
         int i = (int) member.uuid().getLeastSignificantBits() - 1;
         boolean lost = loses && random.nextInt(3) == 0;
         meanwhile();
+        CompletableFuture<T> answer = new CompletableFuture<>();
         try {
-          if (i == away || (lost && random.nextBoolean())) {
+          if (i == away || self == away || (lost && random.nextBoolean())) {
             throw new IOException("no answer");
           }
-          byAnotherThread(() -> work.on(file(i, segment)));
+          byAnotherThread(() -> answer.complete(question.to(nodes[i])));
           if (lost) {
             throw new IOException("no answer, though it was done");
           }
-          return CompletableFuture.completedFuture(incarnations[i]);
+          return answer;
         } catch (IOException e) {
-          if (e instanceof NoSpaceException && mutant == Mutant.FULL_TAKES_ALL) {
-            return CompletableFuture.completedFuture(incarnations[i]);
-          }
           return CompletableFuture.failedFuture(e);
         }
+      }
+
+      private CompletionStage<Long> writeNow(
+          NodeId member, int segment, long offset, MemorySegment bytes) {
+        return mutant == Mutant.FULL_TAKES_ALL && member.equals(node(full))
+            ? request(member, m -> {})
+            : super.write(member, segment, offset, bytes);
       }
 
       @Override
       public CompletionStage<Long> write(
           NodeId member, int segment, long offset, MemorySegment bytes) {
         if (!mayBeLate || late.size() == MOST_LATE || random.nextInt(4) == 0) {
-          return at(member, segment, f -> f.write(offset, bytes.asByteBuffer()));
+          return writeNow(member, segment, offset, bytes);
         }
         CompletableFuture<Long> answer = new CompletableFuture<>();
         late.add(
             () ->
-                at(member, segment, f -> f.write(offset, bytes.asByteBuffer()))
+                writeNow(member, segment, offset, bytes)
                     .whenComplete(
                         (incarnation, failure) -> {
                           if (failure == null) {
@@ -942,100 +1021,24 @@ class SetSimTest {
 
       @Override
       public CompletionStage<Long> sync(NodeId member, int segment) {
-        return at(
-            member,
-            segment,
-            f -> {
-              if (mutant != Mutant.COPIES_NOT_SYNCED) {
-                f.force();
-              }
-            });
+        return mutant == Mutant.COPIES_NOT_SYNCED
+            ? request(member, m -> {})
+            : super.sync(member, segment);
       }
 
       @Override
-      public CompletionStage<Long> identity(NodeId member) {
-        int i = (int) member.uuid().getLeastSignificantBits() - 1;
-        try {
-          return i == away || loses
-              ? CompletableFuture.failedFuture(new IOException("no answer"))
-              : CompletableFuture.completedFuture(CopyId.of(disks[i]));
-        } catch (IOException e) {
-          return CompletableFuture.failedFuture(e);
-        }
-      }
-
-      @Override
-      public CompletionStage<Optional<CopyState>> state(NodeId member) {
-        int i = (int) member.uuid().getLeastSignificantBits() - 1;
-        try {
-          return i == away || loses
-              ? CompletableFuture.failedFuture(new IOException("no answer"))
-              : CompletableFuture.completedFuture(
-                  Optional.of(CopyState.of(disks[i], process(i)))
-                      .filter(s -> mutant != Mutant.NOT_MARKED));
-        } catch (IOException e) {
-          return CompletableFuture.failedFuture(e);
-        }
-      }
-
-      private long process(int i) {
-        return mutant == Mutant.RESTART_NOT_DOUBTED ? 0 : incarnations[i];
-      }
-
-      @Override
-      public CompletionStage<Void> mark(NodeId member, CopyState seen, CopyState next) {
-        int i = (int) member.uuid().getLeastSignificantBits() - 1;
-        meanwhile();
-        try {
-          CopyState.advance(disks[i], process(i), seen, next);
-          return CompletableFuture.completedFuture(null);
-        } catch (IOException e) {
-          return CompletableFuture.failedFuture(e);
-        }
-      }
-
-      @Override
-      public CompletionStage<List<Integer>> segments(NodeId member, int from) {
-        int i = (int) member.uuid().getLeastSignificantBits() - 1;
-        try {
-          return i == away || loses
-              ? CompletableFuture.failedFuture(new IOException("no answer"))
-              : CompletableFuture.completedFuture(
-                  disks[i].list().stream().filter(s -> s >= from).toList());
-        } catch (IOException e) {
-          return CompletableFuture.failedFuture(e);
-        }
-      }
-
-      @Override
-      public CompletionStage<Void> read(
-          NodeId member, int segment, long offset, MemorySegment into) {
-        return at(
-                member,
-                segment,
-                f -> {
-                  ByteBuffer bytes = into.asByteBuffer();
-                  f.read(offset, bytes);
-                })
-            .thenAccept(incarnation -> {});
-      }
-
-      @Override
-      public void free(NodeId member, int segment, List<ByteRange> ranges) {
-        var unused = at(member, segment, f -> f.punch(ranges));
-      }
-
-      @Override
-      public void delete(NodeId member, int segment) {
-        int i = (int) member.uuid().getLeastSignificantBits() - 1;
-        if (i != away && !loses) {
-          try {
-            open.get(i).remove(segment);
-            disks[i].delete(segment);
-          } catch (IOException e) {
-            // Its segments take space.
-          }
-        }
+      public CompletionStage<MemberReport> report(NodeId member) {
+        return super.report(member)
+            .thenApply(
+                r ->
+                    mutant == Mutant.RESTART_NOT_DOUBTED && r.healsItself()
+                        ? new MemberReport(
+                            new CopyState(r.state().copy(), 0, 0, 0, true),
+                            true,
+                            r.progress(),
+                            r.health(),
+                            false)
+                        : r);
       }
     }
   }

@@ -78,6 +78,7 @@ public final class SimBlockDisk implements BlockDisk {
   private Optional<IOException> nextNoteRefusal = Optional.empty();
   private volatile boolean failsReads;
   private boolean dead;
+  private volatile Runnable duringForce = () -> {};
 
   public SimBlockDisk(long seed) {
     random = new Random(seed);
@@ -109,6 +110,11 @@ public final class SimBlockDisk implements BlockDisk {
 
   void failReads(boolean fail) {
     failsReads = fail;
+  }
+
+  /** Runs while a force is under way, as if the disk hung. */
+  void duringForce(Runnable action) {
+    duringForce = action;
   }
 
   synchronized boolean isDead() {
@@ -389,6 +395,7 @@ public final class SimBlockDisk implements BlockDisk {
 
     @Override
     public void force() throws IOException {
+      duringForce.run();
       synchronized (SimBlockDisk.this) {
         forces++;
         Fault f = operation();

@@ -28,6 +28,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -57,6 +58,11 @@ final class SimRecords implements Records {
   private boolean forgetsCopies;
   private Optional<StoreException.Kind> refusal = Optional.empty();
   private boolean elsewhere;
+  private Runnable onCommit = () -> {};
+  private Optional<StoreException.Kind> readFailure = Optional.empty();
+  private boolean hidesObjects;
+  private int scans;
+  private long mostBytes = 4 << 20;
   private BooleanSupplier isWithoutPower = () -> false;
 
   SimRecords() {
@@ -99,6 +105,7 @@ final class SimRecords implements Records {
       return false;
     }
     apply(p.batch());
+    onCommit.run();
     if (p.durability() == Durability.SYNC && !lies) {
       synced = log.size();
     }
@@ -128,6 +135,49 @@ final class SimRecords implements Records {
 
   synchronized int waiting() {
     return pending.size();
+  }
+
+  void onCommit(Runnable listener) {
+    onCommit = listener;
+  }
+
+  synchronized void limit(long bytes) {
+    mostBytes = bytes;
+  }
+
+  @Override
+  public synchronized long mostBytes() {
+    return mostBytes;
+  }
+
+  /** Applies commits of a set's master, as a follower does. */
+  synchronized void follow(SimRecords master, int most, Consumer<WriteBatch> observer) {
+    for (int i = 0; i < most && log.size() < master.done(); i++) {
+      WriteBatch next = master.log.get(log.size());
+      observer.accept(next);
+      apply(next);
+    }
+  }
+
+  synchronized void failReads(Optional<StoreException.Kind> kind) {
+    readFailure = kind;
+  }
+
+  /** Shows the index as it is halfway through the installation of a snapshot. */
+  synchronized void hideObjects(boolean hides) {
+    hidesObjects = hides;
+  }
+
+  /** How many cursors over objects have been opened. */
+  synchronized int scans() {
+    return scans;
+  }
+
+  private NavigableMap<byte[], Versioned> readable(Index index) {
+    if (readFailure.isPresent()) {
+      throw new StoreException(readFailure.get(), "injected");
+    }
+    return table(hidesObjects && index.name().equals("osd.object") ? "empty" : index.name());
   }
 
   private void apply(WriteBatch batch) {
@@ -352,11 +402,12 @@ final class SimRecords implements Records {
 
   @Override
   public synchronized Optional<Versioned> getVersioned(Index index, byte[] key) {
-    return Optional.ofNullable(table(index.name()).get(key));
+    return Optional.ofNullable(readable(index).get(key));
   }
 
   @Override
   public synchronized Cursor cursor(Index index, KeyRange range) {
+    scans += index.name().equals("osd.object") ? 1 : 0;
     return new SimCursor(new TreeMap<>(in(index, range)));
   }
 
@@ -366,7 +417,7 @@ final class SimRecords implements Records {
   }
 
   private SortedMap<byte[], Versioned> in(Index index, KeyRange range) {
-    NavigableMap<byte[], Versioned> from = table(index.name()).tailMap(range.from(), true);
+    NavigableMap<byte[], Versioned> from = readable(index).tailMap(range.from(), true);
     return range.to().isPresent() ? from.headMap(range.to().get(), false) : from;
   }
 
@@ -374,6 +425,9 @@ final class SimRecords implements Records {
   public synchronized CompletionStage<Long> commit(WriteBatch batch, Durability durability) {
     if (elsewhere) {
       return CompletableFuture.failedFuture(new ServedElsewhereException("the set"));
+    }
+    if (batch.bytes() > 4 * mostBytes) {
+      return CompletableFuture.failedFuture(new IllegalStateException("a batch is too large"));
     }
     if (refusal.isPresent()) {
       return CompletableFuture.failedFuture(new StoreException(refusal.get(), "injected"));

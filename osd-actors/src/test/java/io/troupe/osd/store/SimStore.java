@@ -212,6 +212,15 @@ public final class SimStore {
     return records.done();
   }
 
+  public static Records emptyRecords() {
+    return new SimRecords();
+  }
+
+  /** Lets the index take commits of a set's size only. */
+  public void limitCommits(long bytes) {
+    records.limit(bytes);
+  }
+
   /** The power will be gone before the next step, unless it is already. */
   public boolean isDead() {
     return disk.isDead();

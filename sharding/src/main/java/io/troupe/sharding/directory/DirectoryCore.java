@@ -222,10 +222,12 @@ final class DirectoryCore {
 
   private Optional<OsdSet> move(
       DirectoryState state, List<ServiceRecord> online, ToLongFunction<OsdSet> bytes) {
+    Set<NodeId> leaving = new HashSet<>(state.draining());
+    online.stream().filter(s -> s.storageFault().isPresent()).forEach(s -> leaving.add(s.node()));
     return SetPlan.move(
         state.sets(),
         online,
-        state.draining()::contains,
+        leaving::contains,
         !limits.balanceInterval().isZero() && state.protocol() >= Protocol.DRAINING,
         bytes);
   }
@@ -340,7 +342,7 @@ final class DirectoryCore {
   /** OSDs that are there, and are to be. */
   private List<ServiceRecord> staying(DirectoryState state, Instant now) {
     return onlineOsds(state, now).stream()
-        .filter(s -> !state.draining().contains(s.node()))
+        .filter(s -> !state.draining().contains(s.node()) && s.storageFault().isEmpty())
         .toList();
   }
 
@@ -378,6 +380,7 @@ final class DirectoryCore {
         && a.zone().equals(b.zone())
         && hasOnlyCopies(a) == hasOnlyCopies(b)
         && a.damagedObjects() == b.damagedObjects()
+        && a.storageFault().equals(b.storageFault())
         && a.requestPort() == b.requestPort()
         && a.officePort() == b.officePort();
   }

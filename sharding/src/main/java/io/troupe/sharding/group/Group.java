@@ -38,6 +38,7 @@ public final class Group {
 
   private final GroupId id;
   private final NodeId self;
+  private final ObservedStore store;
   private volatile Mastership mastership = Mastership.NONE;
   private volatile GroupStatus status = GroupStatus.NONE;
   private final ActorRef<GroupCommand> member;
@@ -61,14 +62,25 @@ public final class Group {
   /** Under the lock of this. */
   private long handedOverAt = System.nanoTime() - AGAIN_NANOS;
 
-  Group(GroupId id, NodeId self, ActorRef<GroupCommand> member) {
+  Group(GroupId id, NodeId self, ActorRef<GroupCommand> member, ObservedStore store) {
     this.id = id;
+    this.store = store;
     this.self = self;
     this.member = member;
   }
 
   public GroupId id() {
     return id;
+  }
+
+  /**
+   * Shows every later batch of this member to an observer, before it is committed to the store.
+   * Blocks until all batches that the observer has missed are visible to readers.
+   *
+   * @param observer runs on the member's thread, and must not block
+   */
+  public void observe(Consumer<WriteBatch> observer) {
+    store.observe(observer);
   }
 
   /** As it was a moment ago; what counts is whether it is valid by the clock. */

@@ -72,7 +72,7 @@ final class GroupActor {
   private final TimerScheduler<GroupCommand> timers;
   private final GroupSpec spec;
   private final NodeId node;
-  private final GroupStore store;
+  private final ObservedStore store;
   private final Executor blocking;
   private final Around around;
   private final CompletableFuture<Group> joined;
@@ -105,12 +105,12 @@ final class GroupActor {
     this.timers = timers;
     this.spec = spec;
     this.node = node;
-    this.store = store;
+    this.store = new ObservedStore(store);
     this.blocking = blocking;
     this.around = around;
     this.joined = joined;
     this.members = spec.known();
-    this.group = new Group(spec.id(), node, context.getSelf());
+    this.group = new Group(spec.id(), node, context.getSelf(), this.store);
     this.lease = new MasterLease(node, ThreadLocalRandom.current()::nextLong);
     this.watch = new GroupWatch(spec.id(), context.getLog());
     this.closings =

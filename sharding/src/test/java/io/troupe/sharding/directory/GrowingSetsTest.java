@@ -84,6 +84,40 @@ final class GrowingSetsTest {
   }
 
   @Test
+  void anOsdWhoseStorageFailsIsReplacedThoughItIsOnline() {
+    threeOsdsKeep(3);
+    run(4, 2);
+    ServiceRecord failing =
+        new ServiceRecord(
+            node(1),
+            List.of(Role.OSD),
+            "h1:1",
+            Optional.empty(),
+            1_000,
+            900,
+            Optional.of(new Build("v", Protocol.NEWEST, Instant.EPOCH)),
+            "",
+            Optional.empty(),
+            Optional.empty(),
+            0,
+            0,
+            Optional.empty(),
+            0,
+            0,
+            Optional.of("its data disk fails"));
+
+    state = core.heartbeat(state, failing, now).orThrow().orElseThrow();
+
+    assertThat(core.heal(state, set -> 1, now).orElseThrow().sets())
+        .filteredOn(set -> !set.keepers().isSettled())
+        .singleElement()
+        .satisfies(
+            set ->
+                assertThat(set.keepers().wanted())
+                    .containsExactlyInAnyOrder(node(2), node(3), node(4)));
+  }
+
+  @Test
   void noneIsMadeForAnOsdThatIsThereBriefly() {
     threeOsdsKeep(3);
 

@@ -1,24 +1,21 @@
 package io.troupe.osd.store;
 
 import io.troupe.actors.id.NodeId;
-import io.troupe.actors.replica.ByteRange;
 import io.troupe.lsm.disk.NoSpaceException;
 import io.troupe.lsm.replicated.MemberId;
 import io.troupe.osd.set.Copies;
-import io.troupe.osd.set.CopyId;
-import io.troupe.osd.set.CopyState;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.Random;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 
-/** The machines of a simulated set with their disks, and how its master reaches the others. */
-final class SimMembers implements Copies {
+/** The machines of a simulated set with their disks, and how they reach each other. */
+final class SimMembers {
   private static final int VOTERS = 3;
 
   /** Of so many questions one finds that the member has just lost power. */
@@ -37,12 +34,13 @@ final class SimMembers implements Copies {
     /** It does not come back. */
     boolean isGone;
 
-    private long incarnation;
+    SimMember process;
 
     private Machine(NodeId node, boolean votes) {
       this.node = node;
       this.votes = votes;
       this.as = new MemberId("member-" + ++joined);
+      this.process = start(new SimRecords());
     }
 
     void restart(boolean losesPower) {
@@ -56,13 +54,13 @@ final class SimMembers implements Copies {
     }
 
     private void beginAnew() {
-      if (rules.contains(SimSet.Rule.COMPARE_INCARNATIONS_OF_COPIES)) {
-        incarnation = ++incarnations;
-      }
+      process = start(process.index);
     }
 
-    private BlockFile file(int segment) throws IOException {
-      return disk.list().contains(segment) ? disk.open(segment) : disk.create(segment);
+    private SimMember start(SimRecords index) {
+      long incarnation =
+          rules.contains(SimSet.Rule.COMPARE_INCARNATIONS_OF_COPIES) ? ++incarnations : 0;
+      return new SimMember(node, as.value(), disk, index, incarnation, linksOf(node), () -> nanos);
     }
   }
 
@@ -74,6 +72,7 @@ final class SimMembers implements Copies {
   private int joined;
   private int view;
   private long incarnations;
+  private long nanos;
 
   /** The node that is no member: one that has left joins again, with nothing. */
   private NodeId spare = node(VOTERS);
@@ -135,49 +134,14 @@ final class SimMembers implements Copies {
     view++;
   }
 
+  void pass(Duration time) {
+    nanos += time.toNanos();
+  }
+
   // ---- the port
 
-  @Override
-  public List<Member> members() {
-    boolean count = rules.contains(SimSet.Rule.WAIT_FOR_A_MAJORITY);
-    List<Member> others = new ArrayList<>(VOTERS);
-    for (Machine m : all) {
-      if (m != master) {
-        others.add(new Member(m.node, m.votes && count, m.isThere, m.isWanted, m.isGone));
-      }
-    }
-    return others;
-  }
-
-  @Override
-  public int view() {
-    return view;
-  }
-
-  /** With the master's own disk. */
-  @Override
-  public long freeBytes() {
-    return all.stream().anyMatch(m -> m.isFull && m.votes && m.isWanted) ? 0 : 1L << 30;
-  }
-
-  private interface Question<T> {
-    T to(Machine member) throws IOException;
-  }
-
-  private <T> CompletionStage<T> ask(NodeId node, Question<T> question) {
-    return ways.ask(
-        () -> {
-          Machine member = reach(node);
-          if (random.nextInt(QUESTIONS_PER_RESTART) == 0) {
-            member.restart(true);
-          }
-          try {
-            return question.to(member);
-          } catch (IOException e) {
-            member.beginAnew(); // a force that failed has forgotten what it was to write
-            throw e;
-          }
-        });
+  Copies linksOf(NodeId self) {
+    return new Links(self);
   }
 
   private Machine reach(NodeId node) throws IOException {
@@ -189,92 +153,65 @@ final class SimMembers implements Copies {
     throw new SimWays.Unanswered();
   }
 
-  @Override
-  public CompletionStage<Long> write(NodeId member, int segment, long offset, MemorySegment bytes) {
-    return ask(
-        member,
-        m -> {
-          if (m.isFull) {
-            throw new NoSpaceException("simulated");
-          }
-          m.file(segment).write(offset, bytes.asByteBuffer());
-          return m.incarnation;
-        });
-  }
+  private final class Links extends SimLinks {
+    private final NodeId self;
 
-  @Override
-  public CompletionStage<Long> sync(NodeId member, int segment) {
-    return ask(
-        member,
-        m -> {
-          if (rules.contains(SimSet.Rule.SYNC_COPIES)) {
-            m.file(segment).force();
-          }
-          return m.incarnation;
-        });
-  }
+    Links(NodeId self) {
+      this.self = self;
+    }
 
-  @Override
-  public CompletionStage<Long> identity(NodeId member) {
-    return ask(member, m -> CopyId.of(m.disk));
-  }
+    @Override
+    public List<Member> members() {
+      boolean count = rules.contains(SimSet.Rule.WAIT_FOR_A_MAJORITY);
+      List<Member> others = new ArrayList<>(VOTERS);
+      for (Machine m : all) {
+        if (!m.node.equals(self)) {
+          others.add(new Member(m.node, m.votes && count, m.isThere, m.isWanted, m.isGone));
+        }
+      }
+      return others;
+    }
 
-  @Override
-  public CompletionStage<Optional<CopyState>> state(NodeId member) {
-    return ask(member, m -> Optional.of(CopyState.of(m.disk, m.incarnation)));
-  }
+    @Override
+    public int view() {
+      return view;
+    }
 
-  @Override
-  public CompletionStage<Void> mark(NodeId member, CopyState seen, CopyState next) {
-    return ask(
-            member,
-            m -> {
-              CopyState.advance(m.disk, m.incarnation, seen, next);
-              return true;
-            })
-        .thenAccept(done -> {});
-  }
+    /** With the master's own disk. */
+    @Override
+    public long freeBytes() {
+      return all.stream().anyMatch(m -> m.isFull && m.votes && m.isWanted) ? 0 : 1L << 30;
+    }
 
-  @Override
-  public CompletionStage<List<Integer>> segments(NodeId member, int from) {
-    return ask(member, m -> m.disk.list().stream().filter(s -> s >= from).toList());
-  }
+    @Override
+    <T> CompletionStage<T> ask(NodeId node, Question<T> question) {
+      return ways.ask(
+          () -> {
+            Machine member = reach(node);
+            if (member != master && random.nextInt(QUESTIONS_PER_RESTART) == 0) {
+              member.restart(true);
+            }
+            return question.to(member.process);
+          });
+    }
 
-  @Override
-  public CompletionStage<Void> read(NodeId member, int segment, long offset, MemorySegment into) {
-    return ask(
-            member,
-            m -> {
-              into.fill((byte) 0);
-              if (m.disk.list().contains(segment)) {
-                m.disk.open(segment).read(offset, into.asByteBuffer());
-              }
-              return true;
-            })
-        .thenAccept(done -> {});
-  }
+    @Override
+    public CompletionStage<Long> write(NodeId node, int segment, long offset, MemorySegment bytes) {
+      return request(
+          node,
+          m -> {
+            if (reach(node).isFull) {
+              throw new NoSpaceException("simulated");
+            }
+            m.file(segment).write(offset, bytes.asByteBuffer());
+          });
+    }
 
-  @Override
-  public void free(NodeId member, int segment, List<ByteRange> ranges) {
-    var unused =
-        ask(
-            member,
-            m -> {
-              if (m.disk.list().contains(segment)) {
-                m.disk.open(segment).punch(ranges);
-              }
-              return true;
-            });
-  }
-
-  @Override
-  public void delete(NodeId member, int segment) {
-    var unused =
-        ask(
-            member,
-            m -> {
-              m.disk.delete(segment);
-              return true;
-            });
+    @Override
+    public CompletionStage<Long> sync(NodeId node, int segment) {
+      return rules.contains(SimSet.Rule.SYNC_COPIES)
+          ? super.sync(node, segment)
+          : request(node, m -> {});
+    }
   }
 }

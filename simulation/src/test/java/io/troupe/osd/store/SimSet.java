@@ -2,11 +2,11 @@ package io.troupe.osd.store;
 
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
-import io.troupe.lsm.StoreException;
 import io.troupe.osd.set.CopiedDisk;
-import io.troupe.osd.set.Refill;
+import io.troupe.osd.set.SetMonitor;
 import io.troupe.osd.store.SimMembers.Machine;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -21,17 +21,17 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 
 /**
- * A set of three OSDs: the real store over the real {@link CopiedDisk} and {@link Refill}, on one
- * thread. The group is a model: its log loses nothing that was committed, and a new master serves
- * at once. What befalls it stays within what a set has to survive: one member is away at a time,
- * and a disk is lost only when the loss before has been made up for.
+ * A set of three OSDs: the real store over the real {@link CopiedDisk} and {@link SimMember}s, on
+ * one thread. The group is a model: its log loses nothing that was committed, and a new master
+ * serves at once. What befalls it stays within what a set has to survive: one member is away at a
+ * time, and a disk is lost only when the loss before has been made up for.
  */
 public final class SimSet implements SimStorage {
   /** What the copies rest on; one that is left out has to be missed. */
   public enum Rule {
     /** The master's own disk is not enough for a sync. */
     WAIT_FOR_A_MAJORITY,
-    /** Members are given what they lack. */
+    /** Members fetch what they lack. */
     FILL_MEMBERS,
     /** Members that say that they have synced have. */
     SYNC_COPIES,
@@ -57,8 +57,8 @@ public final class SimSet implements SimStorage {
 
   private static final int ENDLESS_WAIT = 2_000;
 
-  /** {@link Refill} notes how far members are in one of so many steps. */
-  private static final int STEPS_TO_A_NOTE = 15;
+  /** More steps than a member usually needs to heal. */
+  private static final int MANY_STEPS = 50;
 
   private final OsdId id;
   private final Random random;
@@ -73,7 +73,7 @@ public final class SimSet implements SimStorage {
   private SimRecords records = new SimRecords();
   private Instant now = Instant.ofEpochSecond(1_000_000);
   private ObjectStore store;
-  private Refill refill;
+  private SetMonitor monitor;
 
   /** The master cannot go on, or is not to. */
   private boolean hasFailed;
@@ -113,13 +113,20 @@ public final class SimSet implements SimStorage {
     ways.clear();
     Machine master = members.master();
     master.disk.inject(SimBlockDisk.Fault.NONE, 0); // else another one would be elected
+    master.process.lead(records);
     CopiedDisk disk =
-        new CopiedDisk(master.disk, members, new Notes(), Duration.ZERO, this::serves, this::fail);
+        new CopiedDisk(
+            master.process.member,
+            members.linksOf(master.node),
+            new Notes(),
+            Duration.ZERO,
+            this::serves,
+            this::fail);
     store =
         new ObjectStore(
             id, records, List.of(), disk, sizes, () -> now, syncs::add, background::add);
     store.faults().tellDamagedFilesTo(file -> object("all copies of a block are bad"));
-    refill = new Refill(master.node, disk, store.blocks(), () -> !isDead());
+    monitor = new SetMonitor(disk, store);
     records.hold(true);
     lookAfterCopies();
   }
@@ -163,11 +170,6 @@ public final class SimSet implements SimStorage {
     @Override
     public Optional<byte[]> read(String note) {
       return Optional.ofNullable(all.get(note));
-    }
-
-    @Override
-    public List<String> all(String prefix) {
-      return all.keySet().stream().filter(n -> n.startsWith(prefix)).toList();
     }
 
     @Override
@@ -233,9 +235,6 @@ public final class SimSet implements SimStorage {
     waits = 0;
     while (random.nextInt(4) > 0 && ways.arrive()) {}
     boolean isWhole = fillMembers();
-    for (int i = isWhole && random.nextInt(16) == 0 ? STEPS_TO_A_NOTE : 0; i > 0; i--) {
-      isWhole = fillMembers();
-    }
     if (isDead()) {
       return;
     }
@@ -252,12 +251,35 @@ public final class SimSet implements SimStorage {
 
   /** Returns whether all have everything. */
   private boolean fillMembers() {
+    if (isDead() || !rules.contains(Rule.FILL_MEMBERS)) {
+      return true;
+    }
+    members.pass(Duration.ofSeconds(random.nextInt(4)));
+    for (Machine m : members.all()) {
+      if (m.isThere && random.nextInt(8) > 0) {
+        m.process.follow(records, random.nextInt(4) == 0 ? 2 : Integer.MAX_VALUE);
+        m.process.heal(m.isFull ? 0 : MANY_STEPS);
+        m.process.reclaim(random.nextInt(4) == 0 ? MANY_STEPS : 0);
+      }
+    }
+    boolean isLogIdle = records.waiting() == 0;
+    monitor.step();
+    while (isLogIdle && records.step()) {} // otherwise the checkpoint follows the other commits
+    boolean isWhole =
+        areAllThere() && members.all().stream().allMatch(m -> monitor.isComplete(m.node));
+    if (isWhole && random.nextInt(4) == 0) {
+      requireAllBlocks(members.any());
+    }
+    return isWhole;
+  }
+
+  private void requireAllBlocks(Machine complete) {
     try {
-      // A step counts on answers that are on their way, which may be "no".
-      return !rules.contains(Rule.FILL_MEMBERS)
-          || (refill.step() && members.all().stream().allMatch(m -> refill.isComplete(m.node)));
-    } catch (IOException | StoreException e) {
-      return false;
+      if (!complete.process.holdsAll(records)) {
+        object("a member counts as complete, and lacks blocks");
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 
@@ -283,7 +305,7 @@ public final class SimSet implements SimStorage {
   }
 
   private boolean hasAll(Machine m) {
-    return refill.share(m.node, m.as) == 100
+    return monitor.share(m.node, m.as) == 100
         || !rules.contains(Rule.FILL_MEMBERS)
         || !rules.contains(Rule.LEAVE_WHEN_FILLED);
   }

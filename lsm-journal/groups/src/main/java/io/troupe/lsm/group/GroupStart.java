@@ -121,6 +121,17 @@ public final class GroupStart {
   }
 
   /**
+   * The index of the last entry that a snapshot of the store shows as applied. It is empty while
+   * the group's ranges are being replaced or removed, and are no consistent state.
+   */
+  public static Optional<Long> applied(GroupStore store, GroupId group, Snapshot snapshot) {
+    var log = new LogStore(store, group);
+    return log.isBeingRemoved(snapshot)
+        ? Optional.empty()
+        : log.applied(snapshot).map(StateAt::index);
+  }
+
+  /**
    * The number of the newest membership in the log that a store has of a group, committed or not;
    * -1 where it has none, or the group is being removed. One walk over the log.
    */

@@ -1,0 +1,173 @@
+package io.troupe.osd.set;
+
+import io.troupe.actors.id.NodeId;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+
+/**
+ * The master's knowledge of which members have all synced blocks. For each member it keeps one
+ * location, the end of the last sync that the member missed. The member is complete once it reports
+ * that it has healed up to there. Thread-safe, and without I/O.
+ */
+final class Completeness {
+  /** What is known of one member since it last may have lost something. */
+  private static final class Standing {
+    MemberReport report;
+    long missedBelow;
+    boolean isSilent;
+
+    /** Syncs that the member has yet to confirm. */
+    final Set<Sync> open = new HashSet<>();
+
+    Standing(MemberReport report, long missedBelow) {
+      this.report = report;
+      this.missedBelow = missedBelow;
+    }
+  }
+
+  /** One sync of a segment. */
+  final class Sync {
+    private final long from;
+    private final long below;
+    private final Map<NodeId, Standing> asked = new HashMap<>();
+    private final Set<Standing> confirmed = new HashSet<>();
+    private boolean counts;
+
+    private Sync(long from, long below) {
+      this.from = from;
+      this.below = below;
+    }
+
+    /** Every member that was asked answers in the end, possibly long after the quorum. */
+    void answered(NodeId node, boolean hasAll) {
+      synchronized (Completeness.this) {
+        Standing member = asked.get(node);
+        if (member == null) {
+          return;
+        }
+        member.open.remove(this);
+        if (hasAll) {
+          confirmed.add(member);
+        } else if (counts) {
+          missedBy(member);
+        }
+      }
+    }
+
+    /** From now on the index may refer to its blocks. */
+    void reachedQuorum() {
+      synchronized (Completeness.this) {
+        counts = true;
+        syncedBelow = Math.max(syncedBelow, below);
+        for (Standing member : members.values()) {
+          if (!confirmed.contains(member) && !member.open.contains(this)) {
+            missedBy(member);
+          }
+        }
+      }
+    }
+
+    private void missedBy(Standing member) {
+      member.missedBelow = Math.max(member.missedBelow, below);
+    }
+  }
+
+  private final NodeId self;
+  private final Map<NodeId, Standing> members = new HashMap<>();
+
+  /** All blocks that this or an earlier master has synced lie below this location. */
+  private long syncedBelow;
+
+  Completeness(NodeId self) {
+    this.self = self;
+  }
+
+  /** Takes the first location of this master, before any report. */
+  synchronized void beginAt(long location) {
+    syncedBelow = Math.max(syncedBelow, location);
+  }
+
+  /** Begins a sync on this node and on other members. */
+  synchronized Sync sync(long from, long below, List<NodeId> others) {
+    Sync sync = new Sync(from, below);
+    members.forEach(
+        (node, member) -> {
+          if (node.equals(self) || others.contains(node)) {
+            sync.asked.put(node, member);
+            member.open.add(sync);
+          }
+        });
+    return sync;
+  }
+
+  /** A restarted member may have been restored from a backup, so its confirmations are void. */
+  synchronized void reported(NodeId node, MemberReport report) {
+    Standing member = members.get(node);
+    if (member == null || !report.state().follows(member.report.state())) {
+      members.put(node, new Standing(report, syncedBelow));
+    } else {
+      member.report = report;
+      member.isSilent = false;
+    }
+  }
+
+  synchronized void silent(NodeId node) {
+    Standing member = members.get(node);
+    if (member != null) {
+      member.isSilent = true;
+    }
+  }
+
+  synchronized void retain(Set<NodeId> nodes) {
+    members.keySet().retainAll(nodes);
+  }
+
+  /** The member's report, if it answered the last request for one. */
+  synchronized Optional<MemberReport> report(NodeId node) {
+    return Optional.ofNullable(members.get(node)).filter(m -> !m.isSilent).map(m -> m.report);
+  }
+
+  /** Whether the member answers, and has yet to heal something. */
+  synchronized boolean isBehind(NodeId node) {
+    Standing member = members.get(node);
+    return member != null
+        && !member.isSilent
+        && member.report.progress().completeTo() < member.missedBelow;
+  }
+
+  /** Whether a member holds all referenced blocks below a location. */
+  synchronized boolean has(NodeId node, long below) {
+    Standing member = members.get(node);
+    if (member == null) {
+      return false;
+    }
+    long completeTo = member.report.progress().completeTo();
+    return below <= completeTo
+        || (completeTo >= member.missedBelow
+            && member.open.stream().allMatch(s -> below <= s.from));
+  }
+
+  /**
+   * Whether a member has all synced blocks, except those that only members may have which are gone.
+   *
+   * @param others all members but the master
+   */
+  synchronized boolean isComplete(NodeId node, List<Copies.Member> others) {
+    Standing member = members.get(node);
+    if (member == null
+        || member.report.health() == StorageHealth.State.INDEX_DAMAGED
+        || member.open.stream().anyMatch(sync -> sync.counts)
+        || (member.isSilent
+            && others.stream().anyMatch(m -> m.isThere() && m.node().equals(node)))) {
+      return false;
+    }
+    MemberReport.Progress progress = member.report.progress();
+    return progress.examinedTo() >= member.missedBelow
+        && !progress.awaited().contains(self)
+        && others.stream().allMatch(m -> m.isGone() || !progress.awaited().contains(m.node()));
+  }
+}

@@ -1,0 +1,350 @@
+package io.troupe.osd.set;
+
+import io.troupe.actors.id.NodeId;
+import io.troupe.osd.store.BlockIndex;
+import io.troupe.osd.store.BlockRepair;
+import io.troupe.osd.store.Checkpoint;
+import io.troupe.osd.store.Peer;
+import io.troupe.osd.store.StoredCopy;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Keeps one copy of a set complete, from the copy's own index.
+ *
+ * <p>A <em>pass</em> covers the locations from the watermark to the master's latest {@link
+ * Checkpoint}. Each referenced block in that range must have been received and synced; otherwise it
+ * is verified, and fetched if necessary. The watermark then advances. A pass looks only at the
+ * {@link RecentObjects}, unless the process has just started or is far behind.
+ *
+ * <p>It has no thread or clock. One thread calls {@link #step}, and any may read the progress.
+ */
+final class Healer {
+  private static final Logger LOG = LoggerFactory.getLogger(Healer.class);
+
+  /**
+   * The position of an unfinished scan: {@code | from (i64) | below (i64) | bytes (i64) | key |}.
+   */
+  private static final String SCAN_NOTE = "backfill";
+
+  /** The id under which this copy takes part in the set's log. */
+  private static final String MEMBER_NOTE = "member";
+
+  /** Saving costs two syncs. A restart verifies again what was written since. */
+  private static final long SAVE_NANOS = Duration.ofSeconds(15).toNanos();
+
+  /** A burst ends with syncs, so it covers more objects than a step of other work. */
+  private static final int STEPS_PER_BURST = 4;
+
+  /** How much a step retries while no peer returns. */
+  private static final long PROBE_BYTES = 1 << 20;
+
+  /** The objects to examine for a range of locations: a list of keys, or else the whole index. */
+  private static final class Pass {
+    final long below;
+    final Optional<List<byte[]>> keys;
+    int done;
+    byte[] next = new byte[0];
+    boolean isResumed;
+
+    Pass(long below, Optional<List<byte[]>> keys) {
+      this.below = below;
+      this.keys = keys;
+    }
+  }
+
+  /**
+   * The result of a step.
+   *
+   * @param bytes how much was read or fetched
+   * @param hasMore whether another step would make progress at once
+   */
+  record Burst(long bytes, boolean hasMore) {
+    static final Burst IDLE = new Burst(0, false);
+  }
+
+  private record Published(long copy, MemberReport.Progress progress) {}
+
+  private final LocalCopy local;
+  private final StoredCopy stored;
+  private final BlockIndex index;
+  private final RecentObjects recent;
+  private final byte[] member;
+  private final int objectsAtOnce;
+
+  /** Objects that lack blocks, with the unreachable peers that may have them. */
+  private final Map<ByteBuffer, Set<Peer>> unresolved = new LinkedHashMap<>();
+
+  /** Peers that are gone, and may have blocks of more objects than are remembered. */
+  private final Set<NodeId> skipped = new HashSet<>();
+
+  private @Nullable CopyState state;
+  private @Nullable Pass pass;
+
+  /** Whether the recent objects include those that were in the index before this process began. */
+  private boolean hasScanned;
+
+  /** Whether the last retry resolved an object. */
+  private boolean isResolving;
+
+  private long completeTo;
+  private long examinedTo;
+  private long scannedBytes;
+  private OptionalLong savedAt = OptionalLong.empty();
+  private volatile Published published = new Published(0, MemberReport.Progress.to(0));
+
+  Healer(LocalCopy local, StoredCopy stored, RecentObjects recent, String member) {
+    this.local = local;
+    this.stored = stored;
+    this.index = stored.index();
+    this.recent = recent;
+    this.member = member.getBytes(StandardCharsets.UTF_8);
+    this.objectsAtOnce = STEPS_PER_BURST * stored.objectsAtOnce();
+  }
+
+  MemberReport.Progress progress() {
+    return published.progress();
+  }
+
+  /** No progress, if the directory has been replaced since the last step. */
+  MemberReport.Progress progressOf(CopyState current) {
+    Published last = published;
+    return last.copy() == current.copy() ? last.progress() : MemberReport.Progress.to(0);
+  }
+
+  /** Does one burst of work. After a failure, nothing of the burst counts. */
+  Burst step(long maxBytes, long now) throws IOException {
+    CopyState seen = readState();
+    try {
+      // Read before the recent objects, which then include all that the checkpoint covers.
+      Optional<Checkpoint> checkpoint = index.checkpoint();
+      Burst retried = retry(maxBytes);
+      if (pass == null && checkpoint.isPresent()) {
+        begin(checkpoint.get().settled());
+      }
+      Burst burst = pass == null || mustWait() ? Burst.IDLE : advance(pass, maxBytes);
+      if (isResolved()) {
+        completeTo = examinedTo;
+        local.forgetBelow(completeTo);
+      }
+      save(seen, now);
+      return new Burst(retried.bytes() + burst.bytes(), retried.hasMore() || burst.hasMore());
+    } finally {
+      publish(seen);
+    }
+  }
+
+  private void publish(CopyState of) {
+    Set<NodeId> awaited = new HashSet<>(skipped);
+    unresolved.values().forEach(peers -> peers.forEach(peer -> awaited.add(peer.node())));
+    published =
+        new Published(
+            of.copy(), new MemberReport.Progress(completeTo, examinedTo, awaited, scannedBytes));
+  }
+
+  private boolean isResolved() {
+    return unresolved.isEmpty() && skipped.isEmpty();
+  }
+
+  private boolean mustWait() {
+    return unresolved.size() >= objectsAtOnce
+        && unresolved.values().stream().flatMap(Set::stream).anyMatch(peer -> !peer.isGone());
+  }
+
+  // ---- the watermark
+
+  private CopyState readState() throws IOException {
+    CopyState before = state;
+    CopyState now = CopyState.of(local, local.incarnation());
+    if (before != null && (before.copy() != now.copy() || before.generation() > now.generation())) {
+      LOG.warn("objects={} event=copy-is-older", local.name());
+      local.forgetAll();
+      restartAt(0);
+      publish(now);
+      state = null;
+    }
+    if (state == null) {
+      now = admit();
+      restartAt(now.completeTo());
+      resumeScan();
+      publish(now);
+    } else if (now.completeTo() > examinedTo) { // a master of an older release has filled it
+      restartAt(now.completeTo());
+    }
+    state = now;
+    return now;
+  }
+
+  /** A copy that outlives its membership is verified again: the set's history may have changed. */
+  private CopyState admit() throws IOException {
+    Optional<byte[]> known = local.readNote(MEMBER_NOTE);
+    if (known.filter(id -> Arrays.equals(id, member)).isEmpty()) {
+      if (known.isPresent()) {
+        CopyState old = CopyState.of(local, local.incarnation());
+        local.removeNote(SCAN_NOTE);
+        CopyState.advance(local, old, old.marked(0));
+      }
+      local.writeNote(MEMBER_NOTE, member);
+    }
+    return CopyState.of(local, local.incarnation());
+  }
+
+  private void restartAt(long location) {
+    completeTo = location;
+    examinedTo = location;
+    pass = null;
+    unresolved.clear();
+    skipped.clear();
+    recent.forgetBelow(location);
+  }
+
+  private void save(CopyState seen, long now) throws IOException {
+    if (savedAt.isPresent() && now - savedAt.getAsLong() < SAVE_NANOS) {
+      return;
+    }
+    if (completeTo > seen.completeTo()) {
+      savedAt = OptionalLong.of(now);
+      CopyState.advance(local, seen, seen.marked(completeTo));
+    }
+    Pass scan = pass;
+    if (scan != null && scan.keys.isEmpty() && isResolved()) {
+      savedAt = OptionalLong.of(now);
+      ByteBuffer note = ByteBuffer.allocate(3 * Long.BYTES + scan.next.length);
+      note.putLong(examinedTo).putLong(scan.below).putLong(scannedBytes).put(scan.next);
+      local.writeNote(SCAN_NOTE, note.array());
+    }
+  }
+
+  private void resumeScan() throws IOException {
+    ByteBuffer note = ByteBuffer.wrap(local.readNote(SCAN_NOTE).orElse(new byte[0]));
+    if (note.remaining() < 3 * Long.BYTES || note.getLong() != examinedTo) {
+      return;
+    }
+    Pass scan = new Pass(note.getLong(), Optional.empty());
+    // After a power failure the index may not have reached that checkpoint again.
+    if (scan.below <= index.checkpoint().map(Checkpoint::settled).orElse(0L)) {
+      scannedBytes = note.getLong();
+      scan.next = new byte[note.remaining()];
+      note.get(scan.next);
+      scan.isResumed = true;
+      pass = scan;
+    }
+  }
+
+  // ---- passes
+
+  private void begin(long settled) {
+    if (settled <= examinedTo && hasScanned) {
+      return;
+    }
+    long below = Math.max(settled, examinedTo);
+    Optional<List<byte[]>> keys = hasScanned ? recent.from(examinedTo) : Optional.empty();
+    pass = new Pass(below, keys.map(all -> all.stream().sorted(Arrays::compareUnsigned).toList()));
+    recent.forgetBelow(below);
+    if (keys.isEmpty()) {
+      scannedBytes = 0;
+    }
+  }
+
+  private Burst advance(Pass current, long maxBytes) throws IOException {
+    List<BlockIndex.Entry> objects =
+        current.keys.isPresent()
+            ? load(current.keys.get().stream().skip(current.done))
+            : index.scan(current.next, objectsAtOnce);
+    Examined examined = examine(objects, examinedTo, current.below, maxBytes);
+    for (BlockRepair.Outcome outcome : examined.outcomes()) {
+      remember(outcome);
+      current.done++;
+      current.next = outcome.object().successor();
+      if (current.keys.isEmpty()) {
+        recent.add(outcome.object());
+        outcome.object().forEachRun((from, to) -> scannedBytes += (to - from) * CopiedFile.BLOCK);
+      }
+    }
+    if (objects.size() < objectsAtOnce && examined.outcomes().size() == objects.size()) {
+      examinedTo = current.below;
+      hasScanned |= !current.isResumed;
+      pass = null;
+    }
+    return new Burst(examined.bytes(), true);
+  }
+
+  private List<BlockIndex.Entry> load(Stream<byte[]> keys) {
+    return keys.limit(objectsAtOnce)
+        .map(key -> index.get(key).orElseGet(() -> BlockIndex.Entry.deleted(key)))
+        .toList();
+  }
+
+  /** The outcomes of as many objects as fit into a burst. */
+  private record Examined(List<BlockRepair.Outcome> outcomes, long bytes) {}
+
+  private Examined examine(List<BlockIndex.Entry> objects, long from, long below, long maxBytes)
+      throws IOException {
+    long incarnation = local.incarnation();
+    try (BlockRepair repair = new BlockRepair(stored, completeTo)) {
+      for (int i = 0; i < objects.size() && repair.bytes() < maxBytes; i++) {
+        repair.add(objects.get(i), from, below, local::isDurable);
+      }
+      List<BlockRepair.Outcome> outcomes = repair.finish(true);
+      if (incarnation != local.incarnation()) {
+        throw new IOException("a sync failed while blocks were verified");
+      }
+      return new Examined(outcomes, repair.bytes());
+    }
+  }
+
+  /** A block that no member has is lost, and keeps no copy from being complete. */
+  private void remember(BlockRepair.Outcome outcome) {
+    Set<Peer> peers = outcome.unreachable();
+    if (peers.isEmpty()) {
+      return;
+    }
+    if (outcome.mustWait() || unresolved.size() < objectsAtOnce) {
+      unresolved
+          .computeIfAbsent(ByteBuffer.wrap(outcome.object().key()), key -> new HashSet<>())
+          .addAll(peers);
+    } else {
+      peers.forEach(peer -> skipped.add(peer.node()));
+    }
+  }
+
+  /** Asks again for the blocks that unreachable peers may have. */
+  private Burst retry(long maxBytes) throws IOException {
+    if (isResolved()) {
+      return Burst.IDLE;
+    }
+    List<Peer> members =
+        stored.role().peers().stream().filter(peer -> skipped.contains(peer.node())).toList();
+    skipped.retainAll(members.stream().map(Peer::node).toList());
+    if (members.stream().anyMatch(peer -> !peer.isGone())) {
+      restartAt(completeTo);
+    }
+    int before = unresolved.size();
+    Examined examined =
+        examine(
+            load(unresolved.keySet().stream().map(ByteBuffer::array)),
+            completeTo,
+            pass == null ? examinedTo : pass.below,
+            isResolving ? maxBytes : Math.min(maxBytes, PROBE_BYTES));
+    for (BlockRepair.Outcome outcome : examined.outcomes()) {
+      unresolved.remove(ByteBuffer.wrap(outcome.object().key()));
+      remember(outcome);
+    }
+    isResolving = unresolved.size() < before;
+    return new Burst(examined.bytes(), isResolving);
+  }
+}

@@ -1,0 +1,282 @@
+package io.troupe.osd.set;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.OsdId;
+import io.troupe.actors.replica.CheckedCopy;
+import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.lsm.Store;
+import io.troupe.lsm.StoreException;
+import io.troupe.lsm.group.GroupStart;
+import io.troupe.lsm.group.GroupStore;
+import io.troupe.lsm.replicated.MemberId;
+import io.troupe.osd.OsdSettings;
+import io.troupe.osd.store.FileBlockDisk;
+import io.troupe.osd.store.Scrubber;
+import io.troupe.sharding.Registry;
+import io.troupe.sharding.group.Group;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.locks.LockSupport;
+import org.apache.pekko.actor.typed.Behavior;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** This node's copies of all its sets, with the workers that maintain them. Thread-safe. */
+final class LocalMembers {
+  private static final Logger LOG = LoggerFactory.getLogger(LocalMembers.class);
+  private static final int OBJECTS_AT_ONCE = 256;
+
+  /** About 20 MiB at most: the changes of ten seconds at 13,000 objects per second. */
+  private static final int RECENT_OBJECTS = 1 << 17;
+
+  /** How long a check waits for this member to apply what the master has. */
+  private static final Duration CATCH_UP = Duration.ofSeconds(2);
+
+  /** A disk without replicas shows no errors, and must not get the replicas back at once. */
+  private static final long FAULT_NANOS = Duration.ofHours(1).toNanos();
+
+  /** One membership in a set. */
+  private final class Joined {
+    final MemberRecords records;
+    final Copies others;
+    final MemberWorker worker;
+    volatile @Nullable SetMember member;
+    private boolean hasEnded;
+
+    Joined(int set, Group group, Copies others) {
+      this.records = new MemberRecords(set, GroupStore.of(store), group.id());
+      this.others = others;
+      this.worker =
+          new MemberWorker(
+              set,
+              group,
+              this::open,
+              () -> storesBlocks(set),
+              new TableScrub(store, set, settings.scrubInterval(), System.nanoTime()),
+              scrubber);
+    }
+
+    synchronized SetMember open() throws IOException {
+      int set = records.set();
+      if (hasEnded) {
+        throw new IOException("this node has left set " + set);
+      }
+      SetMember opened = member;
+      if (opened == null) {
+        String membership =
+            GroupStart.member(records.store(), records.group()).map(MemberId::value).orElse("");
+        opened =
+            new SetMember(
+                new SetMember.Id(OsdId.ofSet(set), registry.self(), membership),
+                copy(set),
+                records,
+                others,
+                new SetMember.Limits(settings.reserveBytes(), OBJECTS_AT_ONCE, RECENT_OBJECTS),
+                pace,
+                System::nanoTime);
+        member = opened;
+      }
+      return opened;
+    }
+
+    synchronized void end() {
+      hasEnded = true;
+      worker.stop();
+    }
+  }
+
+  private final Path directory;
+  private final Store store;
+  private final Registry registry;
+  private final OsdSettings settings;
+  private final Scrubber scrubber;
+  private final ReadSharing sharing;
+  private final HealingPace pace;
+  private final Map<Integer, LocalCopy> copies = new ConcurrentHashMap<>();
+  private final Map<Integer, Joined> joined = new ConcurrentHashMap<>();
+  private volatile boolean isClosed;
+
+  // Guarded by this.
+  private Optional<String> fault = Optional.empty();
+  private long faultAt;
+
+  LocalMembers(
+      Path directory,
+      Store store,
+      Registry registry,
+      OsdSettings settings,
+      Scrubber scrubber,
+      ReadSharing sharing,
+      HealingPace pace) {
+    this.directory = directory;
+    this.store = store;
+    this.registry = registry;
+    this.settings = settings;
+    this.scrubber = scrubber;
+    this.sharing = sharing;
+    this.pace = pace;
+  }
+
+  private boolean storesBlocks(int set) {
+    return registry
+        .view()
+        .set(set)
+        .filter(s -> s.keepers().keepers().contains(registry.self()))
+        .filter(s -> !s.witnesses().contains(registry.self()))
+        .isPresent();
+  }
+
+  /** Creates the set's directory if it is missing. */
+  private FileBlockDisk disk(int set) throws IOException {
+    return FileBlockDisk.in(directory.resolve(Integer.toString(set)));
+  }
+
+  private LocalCopy copy(int set) throws IOException {
+    FileBlockDisk disk = disk(set);
+    return copies.computeIfAbsent(
+        set, s -> new LocalCopy(disk, ThreadLocalRandom.current().nextLong()));
+  }
+
+  void join(int set, Group group, Copies others) {
+    if (joined.containsKey(set)) { // under a new membership, which must not inherit any progress
+      end(set);
+      copies.remove(set);
+    }
+    Joined membership = new Joined(set, group, others);
+    joined.put(set, membership);
+    if (!isClosed) {
+      membership.worker.start();
+    }
+  }
+
+  private void end(int set) {
+    Optional.ofNullable(joined.remove(set)).ifPresent(Joined::end);
+    Optional.ofNullable(copies.get(set)).ifPresent(LocalCopy::retire);
+  }
+
+  /** Deletes the copy. If the node joins the set again, it begins with nothing. */
+  void leave(int set) {
+    end(set);
+    try {
+      copy(set).retire(); // so that no request opens a new one during the deletion
+      disk(set).deleteAll();
+    } catch (IOException e) {
+      LOG.warn("set={} event=copy-not-deleted cause=\"{}\"", set, e.getMessage());
+    } finally {
+      copies.remove(set);
+    }
+  }
+
+  private Joined membership(int set) throws IOException {
+    return Optional.ofNullable(joined.get(set))
+        .orElseThrow(() -> new IOException("this node has not joined set " + set));
+  }
+
+  SetMember member(int set) throws IOException {
+    return membership(set).open();
+  }
+
+  boolean isStalled(int set) {
+    LocalCopy copy = copies.get(set);
+    return copy != null && copy.health().state(System.nanoTime()) == StorageHealth.State.STALLED;
+  }
+
+  /** See {@link StorageHealth#fault}; asked with each heartbeat. */
+  synchronized Optional<String> fault() {
+    long now = System.nanoTime();
+    if (now - faultAt > FAULT_NANOS) {
+      fault = Optional.empty();
+    }
+    for (LocalCopy copy : copies.values()) {
+      Optional<String> found = copy.health().fault(now);
+      if (found.isPresent()) {
+        fault = fault.or(() -> found);
+        faultAt = now;
+      }
+    }
+    return fault;
+  }
+
+  /** See {@link SegmentEntity#create}. */
+  Behavior<ReplicaCommand> segment(Segment segment, Executor blocking, Executor reading)
+      throws IOException {
+    LocalCopy copy = copy(segment.set());
+    return SegmentEntity.create(
+        copy,
+        segment.id(),
+        blocking,
+        reading,
+        new Requests(segment.set(), copy),
+        settings.reserveBytes());
+  }
+
+  private final class Requests implements SegmentEntity.Membership {
+    private final int set;
+    private final LocalCopy copy;
+
+    Requests(int set, LocalCopy copy) {
+      this.set = set;
+      this.copy = copy;
+    }
+
+    @Override
+    public MemberReport report() throws IOException {
+      Joined membership = joined.get(set);
+      SetMember member = membership == null ? null : membership.member;
+      return member != null
+          ? member.report()
+          : new MemberReport(
+              CopyState.of(copy, copy.incarnation()),
+              true,
+              MemberReport.Progress.to(0),
+              StorageHealth.State.SLOW,
+              false);
+    }
+
+    @Override
+    public Result<CheckedCopy> check(ReplicaCommand.CheckCopy request) {
+      long deadline = System.nanoTime() + CATCH_UP.toNanos();
+      try {
+        while (membership(set).records.position() < request.position()) {
+          if (System.nanoTime() - deadline > 0) {
+            return Result.failed(Errno.EBUSY, "this member's index is behind");
+          }
+          LockSupport.parkNanos(CATCH_UP.toNanos() / 400);
+        }
+        return Result.ok(
+            membership(set)
+                .open()
+                .stored()
+                .check(request.file(), request.fromObject(), request.belowObject()));
+      } catch (IOException | StoreException e) {
+        LOG.warn("set={} event=not-mended cause=\"{}\"", set, e.getMessage());
+        return Result.failed(Errno.EIO, String.valueOf(e.getMessage()));
+      }
+    }
+
+    @Override
+    public void used() {
+      scrubber.used();
+    }
+
+    @Override
+    public boolean takes(long load, int bytes) {
+      return sharing.takes(load, bytes, System.nanoTime());
+    }
+  }
+
+  /** After this, no worker changes a directory that the next process may own. */
+  void close() {
+    isClosed = true;
+    List.copyOf(joined.keySet()).forEach(this::end);
+  }
+}

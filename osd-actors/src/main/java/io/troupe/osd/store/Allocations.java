@@ -1,0 +1,71 @@
+package io.troupe.osd.store;
+
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Tracks how many blocks a store has allocated, and which may still enter its index. Thread-safe.
+ */
+public final class Allocations {
+  private final Segments segments;
+  private final BlockIndex index;
+
+  /** For each file with uncommitted changes, a location at or below all of its new blocks. */
+  private final Map<FileObjects, Long> uncommitted = new ConcurrentHashMap<>();
+
+  /** The referenced bytes of segments that this store has not counted. */
+  private volatile long uncountedBytes;
+
+  Allocations(Segments segments, BlockIndex index, long uncountedBytes) {
+    this.segments = segments;
+    this.index = index;
+    this.uncountedBytes = uncountedBytes;
+  }
+
+  /** Must precede any allocation for the file. */
+  void pin(FileObjects file) {
+    uncommitted.put(file, end());
+  }
+
+  void committedBelow(FileObjects file, long location) {
+    uncommitted.replace(file, location);
+  }
+
+  void release(FileObjects file) {
+    uncommitted.remove(file);
+  }
+
+  /** No block is allocated below this location any more. */
+  public long end() {
+    return segments.end();
+  }
+
+  /** See {@link Checkpoint#settled}. */
+  public long settled() {
+    long settled = end(); // read first: a file that is pinned afterwards allocates above it
+    for (long location : uncommitted.values()) {
+      settled = Math.min(settled, location);
+    }
+    return settled;
+  }
+
+  /** The size of all referenced blocks; too low while the store counts them. */
+  public long bytes() {
+    return Math.max(0, uncountedBytes + countedBytes());
+  }
+
+  /** Replaces the inherited size, which lacks the last changes of a master that crashed. */
+  public void correctBytes(long counted) {
+    uncountedBytes = counted - countedBytes();
+  }
+
+  private long countedBytes() {
+    return (segments.liveBlocks() + segments.missingBlocks()) * BlockMap.BLOCK_BYTES;
+  }
+
+  /** Commits a checkpoint, even on a full disk. */
+  public CompletionStage<Long> publish(Checkpoint checkpoint) {
+    return index.commit(checkpoint);
+  }
+}

@@ -1,0 +1,121 @@
+package io.troupe.osd.set;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.troupe.actors.id.NodeId;
+import io.troupe.lsm.CorruptionException;
+import io.troupe.lsm.Durability;
+import io.troupe.lsm.Index;
+import io.troupe.lsm.Store;
+import io.troupe.lsm.StoreOptions;
+import io.troupe.lsm.WriteBatch;
+import io.troupe.lsm.group.GroupId;
+import io.troupe.lsm.group.GroupStore;
+import io.troupe.lsm.table.TableFormat;
+import io.troupe.osd.store.BlockFile;
+import io.troupe.osd.store.BlockIndex;
+import io.troupe.osd.store.SimBlockDisk;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Random;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** How a member finds and reports faults of its own storage. */
+final class MemberStorageTest {
+  private static final long SECOND = Duration.ofSeconds(1).toNanos();
+  private static final byte[] KEY = {1};
+
+  @TempDir Path dir;
+
+  @Test
+  void onlyLastingDiskErrorsAreAFault() {
+    StorageHealth health = new StorageHealth();
+    health.failed(new IOException("once"));
+    for (int s = 0; s < 300; s++) {
+      assertThat(health.fault(s * SECOND)).isEmpty();
+    }
+
+    for (int s = 0; s < 300; s++) {
+      health.failed(new IOException("read-only file system"));
+      assertThat(health.fault((300 + s) * SECOND).isPresent()).isEqualTo(s >= 120);
+    }
+  }
+
+  @Test
+  void aFailedSyncVoidsTheUnsyncedWritesOfAllOpenFiles() throws IOException {
+    SimBlockDisk disk = new SimBlockDisk(1);
+    LocalCopy copy = new LocalCopy(disk, 0);
+    BlockFile file = copy.create(1);
+    file.write(0, ByteBuffer.allocate(4096));
+    disk.inject(SimBlockDisk.Fault.IO_ERROR, 0);
+    assertThatThrownBy(copy.open(1)::force).isInstanceOf(IOException.class);
+
+    file.write(4096, ByteBuffer.allocate(4096));
+    file.force();
+
+    long first = CopiedFile.location(1, 0);
+    assertThat(copy.isDurable(first, first + 1)).isFalse();
+    assertThat(copy.isDurable(first + 1, first + 2)).isTrue();
+  }
+
+  @Test
+  void reportsOfBothReleasesAreUnderstoodByBoth() {
+    CopyState state = new CopyState(1, 2, 3, 4, true);
+    MemberReport report =
+        new MemberReport(
+            state,
+            true,
+            new MemberReport.Progress(5, 6, Set.of(new NodeId(new UUID(7, 8))), 9),
+            StorageHealth.State.SLOW,
+            true);
+    ByteBuffer block = ByteBuffer.allocate(4096);
+
+    assertThat(MemberReport.decode(block)).isEmpty();
+    assertThat(MemberReport.decode(state.encode(block.clear()).clear()))
+        .contains(MemberReport.ofOldRelease(state));
+    report.encode(block.clear());
+    assertThat(MemberReport.decode(block.clear())).contains(report);
+    assertThat(CopyState.decode(block.clear())).contains(state);
+  }
+
+  @Test
+  void recordsOfAGroupWithoutAStateCannotBeRead() throws IOException {
+    try (Store store = Store.open(dir, StoreOptions.small())) {
+      BlockIndex index = new BlockIndex(new MemberRecords(1, GroupStore.of(store), new GroupId(1)));
+
+      assertThatThrownBy(() -> index.scan(KEY, 1)).hasMessageContaining("being replaced");
+    }
+  }
+
+  @Test
+  void aScrubFindsAFlippedBitInACachedTable() throws IOException {
+    try (Store store = Store.open(dir.resolve("lsm"), StoreOptions.small())) {
+      Index inline = store.index(GroupRecords.name(1, "osd.inline"));
+      byte[] value = new byte[16_000];
+      new Random(1).nextBytes(value);
+      store.commitAndWait(new WriteBatch().put(inline, KEY, value), Durability.SYNC);
+      store.checkpoint(dir.resolve("flushed"));
+      assertThat(store.get(inline, KEY)).isPresent();
+      TableScrub scrub = new TableScrub(store, 1, Duration.ofSeconds(10), 0);
+      scrub.step(10 * SECOND);
+      scrub.step(15 * SECOND);
+
+      long number = store.verifyTable(List.of(inline), Long.MAX_VALUE).orElseThrow();
+      Path table = dir.resolve("lsm").resolve(TableFormat.fileName(number));
+      byte[] bytes = Files.readAllBytes(table);
+      bytes[1000] ^= 1;
+      Files.write(table, bytes);
+
+      scrub.step(19 * SECOND);
+      assertThatThrownBy(() -> scrub.step(20 * SECOND)).isInstanceOf(CorruptionException.class);
+    }
+  }
+}
