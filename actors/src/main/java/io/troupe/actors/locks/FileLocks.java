@@ -97,19 +97,12 @@ public final class FileLocks<W> {
   }
 
   /**
-   * A client has these now, and no others. What of them somebody else got meanwhile counts no more.
-   *
-   * @return whether that is nothing
+   * Replaces all locks of a client. They may overlap those of another one, because a client without
+   * a durable session reports them under its new name before the old name ends.
    */
-  boolean replace(long client, List<Lock> now) {
+  void replace(long client, List<Lock> now) {
     held.removeIf(l -> l.owner().client() == client);
-    boolean isWhole = true;
-    for (Lock l : now) {
-      List<Lock> parts = outside(l, l::excludes);
-      isWhole &= parts.equals(List.of(l));
-      parts.forEach(this::put);
-    }
-    return isWhole;
+    now.forEach(this::put);
   }
 
   /** What is left of a lock without the ranges of those. */
@@ -121,6 +114,10 @@ public final class FileLocks<W> {
       }
     }
     return parts;
+  }
+
+  public boolean holdsAny() {
+    return !held.isEmpty();
   }
 
   public List<Lock> held() {

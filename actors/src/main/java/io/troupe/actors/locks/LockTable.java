@@ -190,11 +190,9 @@ public final class LockTable<W> {
   /**
    * A client has these locks of a file now, and no others. What gets free by that is given away by
    * {@link #grant}.
-   *
-   * @return false where somebody else has got some of them meanwhile: that counts no more
    */
-  public boolean replace(long inode, long client, List<Lock> held) {
-    return file(inode).replace(client, held);
+  public void replace(long inode, long client, List<Lock> held) {
+    file(inode).replace(client, held);
   }
 
   /** Gives locks of a file to who waits and can have them. */
@@ -244,6 +242,11 @@ public final class LockTable<W> {
   public int count(long inode) {
     FileLocks<W> file = files.get(inode);
     return file == null ? 0 : file.held().size() + file.waiting().size();
+  }
+
+  /** A live view of the files that have locks. */
+  public Set<Long> inodes() {
+    return files.keySet();
   }
 
   /** Nobody has or wants a lock. */

@@ -82,7 +82,9 @@ import io.troupe.actors.replica.ReplicaDescription;
 import io.troupe.actors.replica.ReplicaExtents;
 import io.troupe.actors.replica.Synced;
 import io.troupe.actors.replica.SyncedEnd;
+import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.session.SessionLease;
 import io.troupe.actors.stream.Tail;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.AttributeChange;
@@ -354,6 +356,7 @@ public final class ActorsRegistrations implements KryoRegistrations {
         Deferred.SetAttributes.class,
         Deferred.ReportSize.class);
     r.addAll(639, VolumeCommand.OpenFiles.class);
+    r.addAll(800, VolumeCommand.RenewSession.class, SessionLease.class, NodeProcess.class);
     r.addAll(
         640,
         Protection.class,

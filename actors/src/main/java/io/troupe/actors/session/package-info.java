@@ -1,6 +1,6 @@
 /**
- * What the servers say to a client unasked. A client's session is the actor that hears it: what
- * the\n * client holds open belongs to that actor and goes when it stops, with its node or alone.
+ * Client sessions, which own open files and locks. A session is named by a UUID and renewed with
+ * each partition. Requests refer to it by the actor that currently receives its events.
  */
 @NullMarked
 package io.troupe.actors.session;

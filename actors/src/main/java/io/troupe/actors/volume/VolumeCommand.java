@@ -36,10 +36,13 @@ import io.troupe.actors.quota.QuotaScope;
 import io.troupe.actors.quota.Returned;
 import io.troupe.actors.quota.Voucher;
 import io.troupe.actors.serialization.Added;
+import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.session.SessionLease;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -448,24 +451,56 @@ public sealed interface VolumeCommand {
    * @param round larger with each that the session tells; one that comes behind a larger one is too
    *     old to count
    * @param files at most {@link #MAX_REOPENED}; an inode whose close is under way is told later
+   * @param epoch as in {@link ClaimLocks}
    */
   record Reopen(
       Incarnation incarnation,
       long round,
       ActorRef<SessionEvent> session,
       List<OpenCount> files,
-      ActorRef<Result<Done>> replyTo)
+      ActorRef<Result<Done>> replyTo,
+      @Added long epoch)
       implements Asked {
+    public Reopen(
+        Incarnation incarnation,
+        long round,
+        ActorRef<SessionEvent> session,
+        List<OpenCount> files,
+        ActorRef<Result<Done>> replyTo) {
+      this(incarnation, round, session, files, replyTo, 0);
+    }
+
     public Reopen {
       files = List.copyOf(files);
     }
   }
 
   /**
-   * A session's process is dead, and another one has told what it has of it: nobody waits until
-   * that is noticed.
+   * Begins or renews a durable session, and attaches it to an actor. What an earlier actor or
+   * Volume had of it stays reserved until the client has reported its state. Since {@code
+   * Protocol.RESILIENCE}.
    *
-   * @param session the name of its actor
+   * @param host set by a client inside a node
+   * @param verify files on which the client may have locks; at most {@link #MAX_REOPENED}
+   * @param reportedEpoch in which the client has reported all its opens and locks, or 0
+   */
+  record RenewSession(
+      UUID id,
+      ActorRef<SessionEvent> session,
+      Optional<NodeProcess> host,
+      List<Long> verify,
+      long reportedEpoch,
+      ActorRef<Result<SessionLease>> replyTo)
+      implements Asked {
+    public RenewSession {
+      verify = List.copyOf(verify);
+    }
+  }
+
+  /**
+   * Releases the opens and locks of a session at once.
+   *
+   * @param session its UUID, or the name of its actor if it is not durable
    */
   record EndSession(String session, ActorRef<Result<Done>> replyTo) implements Asked {}
 
@@ -476,14 +511,25 @@ public sealed interface VolumeCommand {
    *
    * @param shares see {@link OpenCount}
    * @param number as in {@link TellLocks}: what was told before counts no more
+   * @param epoch {@link SessionLease#epoch}, or 0 without a durable session; EAGAIN if outdated
    */
   record ClaimLocks(
       long inode,
       ActorRef<SessionEvent> session,
       ActorRef<Result<Done>> replyTo,
       @Added boolean shares,
-      @Added long number)
-      implements Asked {}
+      @Added long number,
+      @Added long epoch)
+      implements Asked {
+    public ClaimLocks(
+        long inode,
+        ActorRef<SessionEvent> session,
+        ActorRef<Result<Done>> replyTo,
+        boolean shares,
+        long number) {
+      this(inode, session, replyTo, shares, number, 0);
+    }
+  }
 
   /**
    * All locks that a session has of a file which others lock, too, and all that it wants. Who has
@@ -495,6 +541,7 @@ public sealed interface VolumeCommand {
    * @param held at most three times {@link #MAX_LOCKS}: one that was granted may have made three of
    *     one
    * @param wishes at most {@link #MAX_LOCKS}
+   * @param epoch as in {@link ClaimLocks}
    */
   record TellLocks(
       long inode,
@@ -503,8 +550,20 @@ public sealed interface VolumeCommand {
       long number,
       List<Lock> held,
       List<LockWish> wishes,
-      ActorRef<Result<LocksTold>> replyTo)
+      ActorRef<Result<LocksTold>> replyTo,
+      @Added long epoch)
       implements Asked {
+    public TellLocks(
+        long inode,
+        Incarnation incarnation,
+        ActorRef<SessionEvent> session,
+        long number,
+        List<Lock> held,
+        List<LockWish> wishes,
+        ActorRef<Result<LocksTold>> replyTo) {
+      this(inode, incarnation, session, number, held, wishes, replyTo, 0);
+    }
+
     public TellLocks {
       held = List.copyOf(held);
       wishes = List.copyOf(wishes);

@@ -1,6 +1,7 @@
 package io.troupe.gateway.client;
 
 import io.troupe.actors.session.SessionEvent;
+import io.troupe.gateway.io.Guarded;
 import io.troupe.gateway.ports.NodeLinks;
 import io.troupe.gateway.relay.SessionNews;
 import java.time.Duration;
@@ -17,8 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps the sessions of a client outside the cluster alive. A node gives them up when it has not
- * heard from the client for ten seconds, and reports that. Thread-safe.
+ * Keeps the nodes' stand-ins for the sessions of a remote client alive. A node gives them up when
+ * it has not heard from the client for ten seconds, and replaces them later. Without durable
+ * sessions it reports that instead. Thread-safe.
  */
 final class RemoteSessions {
   private static final Logger LOG = LoggerFactory.getLogger(RemoteSessions.class);
@@ -41,9 +43,12 @@ final class RemoteSessions {
         .scheduleWithFixedDelay(
             STAY,
             STAY,
-            () -> {
-              var unused = stay(List.of());
-            },
+            () ->
+                Guarded.run(
+                    "stay",
+                    () -> {
+                      var unused = stay(List.of());
+                    }),
             system.executionContext());
   }
 

@@ -18,6 +18,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.serialization.KryoSerializer;
+import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.stream.ObjectStreamClient;
 import io.troupe.actors.stream.StreamSettings;
@@ -33,6 +34,7 @@ import io.troupe.gateway.fs.VolumeFileSystem;
 import io.troupe.gateway.io.AwakeClock;
 import io.troupe.gateway.io.BatchingIo;
 import io.troupe.gateway.io.BoundedIo;
+import io.troupe.gateway.io.Guarded;
 import io.troupe.gateway.io.HeldCapabilities;
 import io.troupe.gateway.io.ObjectIo;
 import io.troupe.gateway.io.Retry;
@@ -61,6 +63,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.Cancellable;
 import org.apache.pekko.actor.PoisonPill;
@@ -81,6 +84,9 @@ import org.slf4j.LoggerFactory;
 public final class TroupeClient implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TroupeClient.class);
 
+  /** How long a close waits for the MRCs to end its sessions. */
+  private static final Duration END_LIMIT = Duration.ofSeconds(3);
+
   /** What a file system was before its client began anew, until that has told what is open. */
   private record Former(VolumeFileSystem fs, ActorRef<SessionEvent> session) {}
 
@@ -98,6 +104,7 @@ public final class TroupeClient implements AutoCloseable {
   private final StripedIo io;
   private final KeptMemory unsynced;
   private final HeldCapabilities capabilities;
+  private volatile CompletableFuture<?> sessionsEnded = CompletableFuture.completedFuture(true);
 
   /** With a session each. */
   private final Map<VolumeFileSystem, ActorRef<SessionEvent>> open = new ConcurrentHashMap<>();
@@ -173,7 +180,11 @@ public final class TroupeClient implements AutoCloseable {
 
   private Cancellable startReporter(ActorSystem<?> by) {
     return by.scheduler()
-        .scheduleAtFixedRate(reportInterval, reportInterval, this::tick, by.executionContext());
+        .scheduleAtFixedRate(
+            reportInterval,
+            reportInterval,
+            () -> Guarded.run("report", this::report),
+            by.executionContext());
   }
 
   /** A client in the process of a node. Closing it leaves the node alone. */
@@ -220,8 +231,8 @@ public final class TroupeClient implements AutoCloseable {
   /**
    * Connects from outside of the cluster. The address is where it begins: when that node goes, the
    * client uses others that it has heard of. While none answers, requests fail with EIO; when one
-   * is back, they work again, and what is open stays open. Only a file that was deleted while it
-   * was open may be gone by then.
+   * is back, they work again, and what is open stays open. Locks that other clients want are lost
+   * after {@code troupe.mrc.lock-grace}, and their files then give EIO.
    *
    * @param address {@code host:port} of a node, or {@code host} for port 2551, with commas between
    *     several
@@ -250,14 +261,6 @@ public final class TroupeClient implements AutoCloseable {
     }
   }
 
-  private void tick() {
-    try {
-      report();
-    } catch (RuntimeException e) { // the scheduler would never run this task again
-      LOG.error("event=report-failed", e);
-    }
-  }
-
   private void report() {
     DirectoryView view = cluster.view();
     open.forEach(
@@ -270,6 +273,9 @@ public final class TroupeClient implements AutoCloseable {
             }
             open.remove(fs);
             fs.giveUp();
+            if (!removed) {
+              endSession(fs);
+            }
             end(session);
           } else {
             fs.report();
@@ -288,8 +294,8 @@ public final class TroupeClient implements AutoCloseable {
   }
 
   /**
-   * A node has given this client's sessions up: what is open is open for new sessions. The old ones
-   * go when all MRCs know that.
+   * A node without durable sessions has given this client's sessions up: what is open is open for
+   * new sessions. The old ones go when all MRCs know that.
    */
   private synchronized void renewed() {
     open.replaceAll(
@@ -533,6 +539,9 @@ public final class TroupeClient implements AutoCloseable {
         new VolumeFileSystem(
             v.id(), cluster, asked.of(v.id()), io, retry, session, Clock.systemUTC(), unsynced);
     fs.keepCapabilitiesIn(capabilities);
+    if (outside.isEmpty()) {
+      fs.hostedBy(new NodeProcess(Registry.get(system).self(), system.startTime()));
+    }
     if (consistency == Consistency.STRICT) {
       fs.offerDelegations();
     }
@@ -541,7 +550,11 @@ public final class TroupeClient implements AutoCloseable {
     return fs;
   }
 
-  /** With a session goes what it has open at the MRC. */
+  private synchronized void endSession(VolumeFileSystem fs) {
+    sessionsEnded = CompletableFuture.allOf(sessionsEnded, fs.endSession().toCompletableFuture());
+  }
+
+  /** Stops the actor of a session. */
   private void end(ActorRef<SessionEvent> session) {
     sessions.ifPresent(s -> s.ended(session));
     Adapter.toClassic(session)
@@ -555,8 +568,14 @@ public final class TroupeClient implements AutoCloseable {
     open.forEach(
         (fs, session) -> {
           fs.giveUp();
+          endSession(fs);
           end(session);
         });
+    var unused =
+        sessionsEnded
+            .handle((done, failure) -> true)
+            .completeOnTimeout(false, END_LIMIT.toMillis(), TimeUnit.MILLISECONDS)
+            .join();
     formers.forEach(former -> end(former.session()));
     streams.close();
     unsynced.close();

@@ -137,6 +137,15 @@ public final class OpenInode {
         });
   }
 
+  /** Gives up the writes that no OSD has yet. The next close or fsync reports the cause. */
+  public void discardBufferedWrites(Result.Failed<?> cause) {
+    if (content.hasBufferedWrites()) {
+      content.lossTold(); // also for writes in flight, which the sender drops without an error
+      sender.ifPresent(s -> s.discard(Optional.of(cause)));
+      sender.ifPresent(WriteSender::pump);
+    }
+  }
+
   /** The data changes without a buffered write. */
   public void bypassJournal() {
     synchronized (this) {

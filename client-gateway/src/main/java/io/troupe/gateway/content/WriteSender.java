@@ -284,7 +284,7 @@ final class WriteSender {
   }
 
   /** Gives up all buffered writes; without a cause, because the file is deleted. */
-  private void discard(Optional<Result.Failed<?>> cause) {
+  synchronized void discard(Optional<Result.Failed<?>> cause) {
     buffer
         .oldest()
         .ifPresent(e -> content.bufferDiscarded(extents.truncateEpoch(), e.sizeBeforeBytes));

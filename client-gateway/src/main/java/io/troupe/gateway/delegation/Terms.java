@@ -7,6 +7,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.io.Guarded;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -97,8 +98,8 @@ final class Terms {
       }
       term.isKeptUp = true;
     }
-    renew(partition);
     around.timer().after(RENEW, () -> keepUp(partition));
+    Guarded.run("term", () -> renew(partition));
     return false;
   }
 
@@ -112,11 +113,8 @@ final class Terms {
     if (isOver) {
       var unused = giveBack(partition);
     } else {
-      try {
-        renew(partition);
-      } finally {
-        around.timer().after(RENEW, () -> keepUp(partition));
-      }
+      around.timer().after(RENEW, () -> keepUp(partition));
+      Guarded.run("term", () -> renew(partition));
     }
   }
 

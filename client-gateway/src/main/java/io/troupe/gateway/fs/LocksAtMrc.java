@@ -37,6 +37,7 @@ record LocksAtMrc(
     Opener opener,
     Handles files,
     Flush flush,
+    LockFence fence,
     LongFunction<CompletionStage<Result<Attributes>>> look)
     implements LockPort {
   private PartitionId partition(long inode) {
@@ -45,13 +46,23 @@ record LocksAtMrc(
 
   @Override
   public CompletionStage<Result<Boolean>> claim(long inode, long number) {
-    return opener
-        .claimLocks(inode, number)
+    return fence
+        .withLease(inode, () -> opener.claimLocks(inode, number))
         .thenCompose(
             claimed ->
                 claimed.equals(Result.ok(true))
                     ? look.apply(inode).thenApply(r -> r.map(a -> true))
                     : CompletableFuture.completedFuture(claimed));
+  }
+
+  @Override
+  public void lost(long inode, List<Lock> locks) {
+    fence.lost(inode, locks);
+  }
+
+  @Override
+  public boolean isLost(long inode) {
+    return fence.isLost(inode);
   }
 
   @Override
@@ -81,17 +92,18 @@ record LocksAtMrc(
   @Override
   public CompletionStage<Result<LocksTold>> tell(
       long inode, long number, List<Lock> held, List<LockWish> wishes) {
+    long epoch = opener.atMrc().leases().epoch(partition(inode));
     Optional<Incarnation> serves = opener.atMrc().incarnation(partition(inode));
-    if (serves.isEmpty()) {
+    if (serves.isEmpty() || opener.atMrc().hasStrayClose(partition(inode), inode)) {
       return CompletableFuture.completedFuture(
-          Result.failed(Errno.EAGAIN, "it is being asked which MRC serves"));
+          Result.failed(Errno.EAGAIN, "the opens are being reported again"));
     }
     CompletionStage<Result<LocksTold>> told =
         cluster.askVolume(
             partition(inode),
             r ->
                 new VolumeCommand.TellLocks(
-                    inode, serves.get(), opener.atMrc().session(), number, held, wishes, r));
+                    inode, serves.get(), opener.atMrc().session(), number, held, wishes, r, epoch));
     return told.thenCompose(
         answer ->
             answer instanceof Result.Ok<LocksTold>(LocksTold t) && !t.granted().isEmpty()

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 /** All partitions of a volume, for what concerns the whole of it. */
 record Partitions(VolumeId volume, ClusterPort cluster) {
   /** The one with the root directory alone where the DIR knows no such volume any more. */
-  private List<PartitionId> all() {
+  List<PartitionId> all() {
     return cluster
         .view()
         .volume(volume)

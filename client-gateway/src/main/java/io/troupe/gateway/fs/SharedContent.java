@@ -15,14 +15,16 @@ import java.util.function.Supplier;
 /**
  * What calls with the content of a file have to do so that all mounts agree: who reads holds the
  * file, and so knows how far it reaches; who writes tells the MRC before it returns, unless it
- * writes alone. Without delegations they do neither.
+ * writes alone. Without delegations they do neither. Reads and writes also pass the {@link
+ * LockFence}.
  */
-record SharedContent(Holder holder, Handles files, AttributeCalls attributes, Flush flush) {
+record SharedContent(
+    Holder holder, Handles files, AttributeCalls attributes, Flush flush, LockFence fence) {
   /** For what depends on the size, or fills the kernel's pages. */
   <T> CompletionStage<Result<T>> looking(long handle, Supplier<CompletionStage<Result<T>>> call) {
     OpenInode open = files.ofHandle(handle);
     if (open == null || !holder.areTaken()) {
-      return call.get();
+      return fence.ofHandle(handle, call);
     }
     return attributes
         .get(open.file().inode())
@@ -30,14 +32,14 @@ record SharedContent(Holder holder, Handles files, AttributeCalls attributes, Fl
             seen ->
                 seen instanceof Result.Failed<Attributes> f && f.errno() == Errno.EIO
                     ? CompletableFuture.completedFuture(f.as())
-                    : call.get());
+                    : fence.ofHandle(handle, call));
   }
 
   /** The kernel keeps what it writes: this client has to hear of who writes over it at once. */
   <T> CompletionStage<Result<T>> writing(long handle, Supplier<CompletionStage<Result<T>>> call) {
     OpenInode open = files.ofHandle(handle);
     boolean isAlone = open != null && holder.writesAlone(open.file().inode());
-    return telling(handle, isAlone ? call.get() : looking(handle, call));
+    return telling(handle, isAlone ? fence.ofHandle(handle, call) : looking(handle, call));
   }
 
   /**

@@ -26,6 +26,7 @@ import io.troupe.gateway.opens.Handles;
 import io.troupe.gateway.opens.Opener;
 import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.session.SessionLeases;
 import io.troupe.gateway.succession.Succession;
 import java.time.Duration;
 import java.util.HashMap;
@@ -56,6 +57,7 @@ record TakeOver(
     Opener opener,
     Flush flush,
     ClientLocks locks,
+    LockFence fence,
     Backlogs backlogs,
     RefusalErrors refusals,
     Optional<BacklogShelf> shelf,
@@ -66,7 +68,7 @@ record TakeOver(
   private static final int AT_ONCE = 256;
   private static final int TRIES = 10;
 
-  /** After that the locks of the dead one are gone anyway. */
+  /** After that the locks of a dead process without a durable session are gone anyway. */
   private static final Duration TELL_LIMIT = Duration.ofSeconds(10);
 
   /** The MRC counts a term in ticks of this length. */
@@ -76,7 +78,11 @@ record TakeOver(
 
   @Override
   public Identity identity() {
-    return new Identity(holder.id(), opener.atMrc().session().path().name());
+    return new Identity(holder.id(), leases().name());
+  }
+
+  private SessionLeases leases() {
+    return opener.atMrc().leases();
   }
 
   @Override
@@ -182,7 +188,8 @@ record TakeOver(
   /** {@link #takeOver} without blocking, so that a single-threaded simulator can run it. */
   CompletionStage<Result<List<Long>>> takeOverAsync(
       Identity dead, List<Inherited> handles, Map<Long, List<Lock>> held) {
-    return recover(OptionalLong.of(dead.holder()))
+    return resumeSession(dead, held)
+        .thenCompose(verified -> recover(OptionalLong.of(dead.holder())))
         .thenCompose(
             recovered ->
                 recovered instanceof Result.Failed<Done> f
@@ -199,24 +206,50 @@ record TakeOver(
         .thenCompose(
             done -> tellAll(r -> new VolumeCommand.EndTerm(dead.holder(), Long.MAX_VALUE, r)))
         .thenCompose(done -> inSteps(handles, this::open))
-        .thenCompose(done -> inheritLocks(held))
+        .thenRun(() -> held.forEach(this::inheritClaim))
         .thenCompose(done -> inSteps(recovery.inodes(), this::resumeClosedFile))
-        .thenCompose(done -> tellAll(r -> new VolumeCommand.EndSession(dead.session(), r)));
+        .thenCompose(done -> endLegacySession(dead))
+        .thenRun(leases()::resumed);
   }
 
   private List<Long> lost(List<Inherited> handles) {
     return handles.stream().map(Inherited::handle).filter(h -> files.ofHandle(h) == null).toList();
   }
 
-  private CompletionStage<Done> inheritLocks(Map<Long, List<Lock>> held) {
+  /** Finds out which locks were revoked, before any write of the dead process is sent. */
+  private CompletionStage<?> resumeSession(Identity dead, Map<Long, List<Lock>> held) {
     held.forEach(locks::inherit);
+    leases().resume(dead.session(), partitions.all());
+    return inSteps(List.copyOf(held.keySet()), fence::awaitLease);
+  }
+
+  private void inheritClaim(long inode, List<Lock> held) {
+    fence.discardWritesIfLost(inode);
+    held.stream()
+        .map(Lock::handle)
+        .distinct()
+        .filter(handle -> files.ofHandle(handle) == null)
+        .forEach(handle -> locks.closed(inode, handle));
+    if (!leases().isDurable()) {
+      locks.heard(inode); // an older MRC would grant waiting requests despite the claim
+    }
+    if (locks.isLocked(inode) && !locks.isShared(inode)) {
+      opener.atMrc().inheritClaim(PartitionId.ofInode(volume, inode), inode);
+    }
+  }
+
+  /** A session that was not durable cannot be resumed. It ends when this one has its locks. */
+  private CompletionStage<?> endLegacySession(Identity dead) {
+    if (SessionLeases.isUuid(dead.session())) {
+      return CompletableFuture.completedFuture(Done.DONE);
+    }
     CompletableFuture<Done> told = new CompletableFuture<>();
     awaitLocks(timer.awakeNanos() + TELL_LIMIT.toNanos(), told);
-    return told;
+    return told.thenCompose(done -> tellAll(r -> new VolumeCommand.EndSession(dead.session(), r)));
   }
 
   private void awaitLocks(long deadlineNanos, CompletableFuture<Done> told) {
-    if (locks.hasTold() || timer.awakeNanos() - deadlineNanos >= 0) {
+    if ((opener.atMrc().hasTold() && locks.hasTold()) || timer.awakeNanos() - deadlineNanos >= 0) {
       told.complete(Done.DONE);
     } else {
       timer.after(LOCK_POLL, () -> awaitLocks(deadlineNanos, told));

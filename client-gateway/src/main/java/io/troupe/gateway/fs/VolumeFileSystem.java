@@ -17,6 +17,7 @@ import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.DirectoryPage;
@@ -43,6 +44,7 @@ import io.troupe.gateway.content.WriteBack;
 import io.troupe.gateway.content.WriteRecovery;
 import io.troupe.gateway.delegation.Delegations;
 import io.troupe.gateway.delegation.Holder;
+import io.troupe.gateway.io.Guarded;
 import io.troupe.gateway.io.HeldCapabilities;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.io.StripedIo;
@@ -56,6 +58,7 @@ import io.troupe.gateway.opens.Opener;
 import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.ports.MrcClock;
+import io.troupe.gateway.session.SessionLeases;
 import io.troupe.gateway.succession.Memo;
 import io.troupe.gateway.succession.Succession;
 import io.troupe.gateway.watch.Feeds;
@@ -99,6 +102,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   private final ContentCalls calls;
   private final NameCalls names;
   private final ClientLocks locks;
+  private final SessionLeases sessionLeases;
+  private final SessionState sessionState;
+  private final LockFence fence;
   private final Flush flush;
   private final Holder holder;
   private final SharedContent shared;
@@ -120,8 +126,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    *
    * @param mrc asks the MRCs
    * @param retry where OSDs are busy and files are being truncated
-   * @param session what is opened is open for as long as this actor lives; used by nobody else,
-   *     since each tells for itself what it has open
+   * @param session receives the events of the session; used by nobody else, since each tells for
+   *     itself what it has open
    */
   public VolumeFileSystem(
       VolumeId volume,
@@ -177,7 +183,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
       VolumeId volume,
       ClusterPort cluster,
       Mrc plain,
-      StripedIo io,
+      StripedIo unfenced,
       Retry retry,
       ActorRef<SessionEvent> session,
       Clock clock,
@@ -211,6 +217,10 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     this.changes = new ChangeCalls(volume, mrc, Optional.of(backlogs));
     this.partitions = new Partitions(volume, cluster);
     this.usages = new Usages(volume, cluster, partitions, mrc, retry.timer());
+    this.sessionLeases =
+        new SessionLeases(volume, cluster, timer, clock, this.clock, this::sessionState);
+    this.fence = new LockFence(volume, sessionLeases, mrc, files, inode -> locks().isLocked(inode));
+    StripedIo io = unfenced.through(fence::around);
     Rewrites rewrites = new Rewrites(io, memory);
     this.flush = new Flush(cluster, mrc, retry, io::isThere, rules, rewrites, changes.backlogs());
     this.space = new FileSpace(cluster, mrc);
@@ -242,6 +252,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             flush,
             files,
             session,
+            sessionLeases,
             changes.backlogs());
     this.openAhead =
         new OpenAhead(
@@ -250,20 +261,25 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             holder,
             retry.timer(),
             () -> cluster.view().protocol() >= Protocol.BULK_TRANSFERS && !cluster.isLimited());
-    this.prefetch = new ContentPrefetch(volume, openAhead, files, holder, io, retry.timer());
+    this.prefetch = new ContentPrefetch(volume, openAhead, files, holder, unfenced, retry.timer());
     this.attributes = new AttributeCalls(reads, changes, files, content, flush, writeBack);
     this.copies =
         new RangeCopies(cluster, mrc, files, attributes, flush, retry.timer(), this.clock);
-    this.shared = new SharedContent(holder, files, attributes, flush);
+    this.shared = new SharedContent(holder, files, attributes, flush, fence);
     this.calls =
         new ContentCalls(
             files, content, writeBack, flush, space, memory, attributes::clearPrivileges);
     this.names = new NameCalls(volume, cluster, mrc, reads, changes, files, opener, calls);
     this.locks =
         new ClientLocks(
-            new LocksAtMrc(volume, cluster, mrc, opener, files, flush, attributes::get),
+            new LocksAtMrc(volume, cluster, mrc, opener, files, flush, fence, attributes::get),
             retry.timer());
     opener.atMrc().whenBegunAnew(locks::tellAll);
+    this.sessionState = new SessionState(volume, opener.atMrc(), openAhead, files, locks, fence);
+  }
+
+  private SessionState sessionState() {
+    return sessionState;
   }
 
   private Flush flushes() {
@@ -329,6 +345,7 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
             opener,
             flush,
             locks,
+            fence,
             backlogs,
             refusals,
             shelf,
@@ -390,12 +407,30 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
     return clock;
   }
 
-  /** What is open, and what is opened, is open for another session from now on. */
+  /** The client runs inside that node, so a restart of the node ends its session. */
+  public void hostedBy(NodeProcess node) {
+    sessionLeases.hostedBy(node);
+  }
+
+  /** Releases all opens and locks at the MRCs. Completes when they have answered, or failed to. */
+  public CompletionStage<Result<Done>> endSession() {
+    String name = sessionLeases.name();
+    return Flush.together(
+        sessionLeases.end().stream()
+            .map(
+                p ->
+                    mrc.<Done>whileUnanswered(
+                        () -> cluster.askVolume(p, r -> new VolumeCommand.EndSession(name, r))))
+            .toList());
+  }
+
+  /**
+   * Reports everything under a new actor, after a node without durable sessions gave up the old.
+   */
   public void continueAs(ActorRef<SessionEvent> next) {
-    openAhead.clear(); // their content may have moved unnoticed
+    partitions.all().forEach(sessionState::mayHaveBeenClosed);
     opener.atMrc().continueAs(next);
     locks.tellAll();
-    files.all().forEach(open -> open.content().mayHaveMoved());
   }
 
   /** Whether all MRCs know what is open, and what of it is locked. */
@@ -604,7 +639,12 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   @Override
   public CompletionStage<Result<OpenedFile>> open(long inode, boolean truncate) {
     return refusals.onInode(
-        inode, () -> opened(truncate ? opener.open(inode, true) : openAhead.open(inode)));
+        inode,
+        () ->
+            opened(
+                truncate
+                    ? fence.ofInode(inode, () -> opener.open(inode, true))
+                    : openAhead.open(inode)));
   }
 
   private static CompletionStage<Result<OpenedFile>> opened(
@@ -652,7 +692,9 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes) {
-    return refusals.onInode(inode, () -> opener.truncate(inode, sizeBytes));
+    Memo memo = Memo.ofCall();
+    return refusals.onInode(
+        inode, () -> fence.ofInode(inode, () -> opener.truncate(inode, sizeBytes, memo)));
   }
 
   // ---- content
@@ -727,13 +769,21 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   public CompletionStage<Result<Done>> punch(
       long handle, long offset, long length, boolean clearPrivileges) {
     return refusals.onHandle(
-        handle, () -> shared.telling(handle, calls.punch(handle, offset, length, clearPrivileges)));
+        handle,
+        () ->
+            shared.telling(
+                handle,
+                fence.ofHandle(
+                    handle, () -> calls.punch(handle, offset, length, clearPrivileges))));
   }
 
   @Override
   public CompletionStage<Result<Long>> copy(
       long from, long fromOffset, long to, long toOffset, long length) {
-    return copies.copy(from, fromOffset, to, toOffset, length);
+    // An OSD's copy has no deadline within the lease, so the caller copies a locked file itself.
+    return fence.applies(from) || fence.applies(to)
+        ? CompletableFuture.completedFuture(Result.failed(Errno.EOPNOTSUPP))
+        : copies.copy(from, fromOffset, to, toOffset, length);
   }
 
   @Override
@@ -759,12 +809,16 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> fsync(long handle) {
-    return calls.fsync(handle, Flushing.FSYNC).thenApply(r -> refusals.fileSynced(handle, r));
+    return fence
+        .ofHandle(handle, () -> calls.fsync(handle, Flushing.FSYNC))
+        .thenApply(r -> refusals.fileSynced(handle, r));
   }
 
   @Override
   public CompletionStage<Result<Done>> fdatasync(long handle) {
-    return calls.fsync(handle, Flushing.DATASYNC).thenApply(r -> refusals.fileSynced(handle, r));
+    return fence
+        .ofHandle(handle, () -> calls.fsync(handle, Flushing.DATASYNC))
+        .thenApply(r -> refusals.fileSynced(handle, r));
   }
 
   @Override
@@ -802,9 +856,10 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
    * again; an MRC that began anew is told what is open.
    */
   public void report() {
-    opener.atMrc().tick();
-    locks.tick();
-    calls.report(clock.ownInstant());
+    Guarded.run("opens", opener.atMrc()::tick);
+    Guarded.run("locks", locks::tick);
+    Guarded.run("flush", () -> calls.report(clock.ownInstant()));
+    fence.forgetClosed();
   }
 
   // ---- about the volume

@@ -2,6 +2,7 @@ package io.troupe.gateway.gate;
 
 import io.troupe.actors.security.Bearer;
 import io.troupe.actors.security.Security;
+import io.troupe.gateway.io.Guarded;
 import io.troupe.gateway.relay.DirectRequests;
 import io.troupe.gateway.relay.RelayCommand;
 import io.troupe.gateway.relay.SessionNews;
@@ -35,7 +36,11 @@ public final class Gate implements DirectRequests.Guests {
     Gate gate = new Gate(system, entities, signer);
     system
         .scheduler()
-        .scheduleWithFixedDelay(TICK, TICK, gate.sessions::tick, system.executionContext());
+        .scheduleWithFixedDelay(
+            TICK,
+            TICK,
+            () -> Guarded.run("sessions", gate.sessions::tick),
+            system.executionContext());
     return gate;
   }
 

@@ -21,13 +21,18 @@ import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.javadsl.Adapter;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Stands in for the sessions of guests, which no node can watch or send to: an actor of the same
  * name for each, as long as its guest says that it is there. So a guest has to ask the node that
- * serves. Thread-safe.
+ * serves. A durable session survives the end of its stand-in, and attaches to the next one.
+ * Thread-safe.
  */
 final class GuestSessions {
+  private static final Logger LOG = LoggerFactory.getLogger(GuestSessions.class);
+
   /**
    * Seconds; as long as other clients are waited for. Counted in ticks, since a node may stand
    * still.
@@ -45,7 +50,12 @@ final class GuestSessions {
     volatile Consumer<SessionNews> tell;
     int silentTicks;
 
-    StandIn(ActorSystem<?> system, String name, String bearer, Consumer<SessionNews> first) {
+    StandIn(
+        ActorSystem<?> system,
+        String name,
+        String suffix,
+        String bearer,
+        Consumer<SessionNews> first) {
       this.bearer = bearer;
       this.tell = first;
       this.actor =
@@ -57,17 +67,22 @@ final class GuestSessions {
                     }
                     return Behaviors.same();
                   }),
-              name,
+              name + suffix,
               Props.empty());
     }
   }
+
+  private record Ended(String bearer, ActorRef<?> actor) {}
 
   private final ActorSystem<?> system;
   private final Map<String, StandIn> living = new HashMap<>();
   private final Map<String, Integer> counts = new HashMap<>();
 
   /** A guest that comes back is to hear of it, and not to get a new one that knows nothing. */
-  private final SequencedMap<String, ActorRef<?>> ended = new LinkedHashMap<>();
+  private final SequencedMap<String, Ended> ended = new LinkedHashMap<>();
+
+  /** Numbers the actors that replace others, whose names may not be free yet. */
+  private long replacements;
 
   GuestSessions(ActorSystem<?> system) {
     this.system = system;
@@ -80,23 +95,27 @@ final class GuestSessions {
       throw new SerializationException("an actor that is no session");
     }
     String name = m.group(1);
-    ActorRef<?> dead = ended.get(name);
+    Ended dead = ended.get(name);
     if (dead != null) {
-      return dead;
+      return dead.actor();
     }
-    StandIn known = living.computeIfAbsent(name, n -> begin(n, guest, tell));
+    StandIn known = living.computeIfAbsent(name, n -> begin(n, "", guest, tell));
     if (!heard(known, guest, tell)) {
       throw new SerializationException("the session of another client");
     }
     return known.actor;
   }
 
-  private StandIn begin(String name, Bearer guest, Consumer<SessionNews> tell) {
-    if (guest.grant().isPresent() && counts.getOrDefault(guest.id(), 0) >= MOST_OF_A_KEY) {
+  private boolean isAtLimit(Bearer guest) {
+    return guest.grant().isPresent() && counts.getOrDefault(guest.id(), 0) >= MOST_OF_A_KEY;
+  }
+
+  private StandIn begin(String name, String suffix, Bearer guest, Consumer<SessionNews> tell) {
+    if (isAtLimit(guest)) {
       throw new SerializationException("more than " + MOST_OF_A_KEY + " sessions");
     }
     try {
-      StandIn fresh = new StandIn(system, name, guest.id(), tell);
+      StandIn fresh = new StandIn(system, name, suffix, guest.id(), tell);
       counts.merge(guest.id(), 1, Integer::sum);
       return fresh;
     } catch (InvalidActorNameException e) {
@@ -119,6 +138,9 @@ final class GuestSessions {
 
   /** Answers {@link RelayCommand.Stay}. */
   synchronized List<String> stay(RelayCommand.Stay stay, Bearer guest, Consumer<SessionNews> tell) {
+    if (stay.areDurable()) {
+      stay.sessions().forEach(name -> replaceIfEnded(name, guest, tell));
+    }
     stay.sessions().stream()
         .map(living::get)
         .filter(Objects::nonNull)
@@ -129,6 +151,14 @@ final class GuestSessions {
     return stay.sessions().stream().filter(ended::containsKey).toList();
   }
 
+  private void replaceIfEnded(String name, Bearer guest, Consumer<SessionNews> tell) {
+    Ended dead = ended.get(name);
+    if (dead != null && dead.bearer().equals(guest.id()) && !isAtLimit(guest)) {
+      living.put(name, begin(name, "." + ++replacements, guest, tell));
+      ended.remove(name);
+    }
+  }
+
   /** Each second. */
   synchronized void tick() {
     living.values().forEach(session -> session.silentTicks++);
@@ -136,7 +166,12 @@ final class GuestSessions {
         .filter(e -> e.getValue().silentTicks > PATIENCE)
         .map(Map.Entry::getKey)
         .toList()
-        .forEach(this::end);
+        .forEach(this::endSilent);
+  }
+
+  private void endSilent(String name) {
+    LOG.info("actor={} seconds={} event=client-silent", name, PATIENCE);
+    end(name);
   }
 
   private void end(String name) {
@@ -144,7 +179,7 @@ final class GuestSessions {
     counts.computeIfPresent(session.bearer, (bearer, count) -> count == 1 ? null : count - 1);
     Adapter.toClassic(session.actor)
         .tell(PoisonPill.getInstance(), org.apache.pekko.actor.ActorRef.noSender());
-    ended.putLast(name, session.actor);
+    ended.putLast(name, new Ended(session.bearer, session.actor));
     if (ended.size() > MOST_ENDED) {
       ended.pollFirstEntry();
     }

@@ -132,7 +132,8 @@ record Screening(Lookout lookout) {
                               .filter(r -> r instanceof Result.Ok<OpenCount>)
                               .map(Result::orThrow)
                               .toList(),
-                          c.replyTo()));
+                          c.replyTo(),
+                          c.epoch()));
             });
   }
 

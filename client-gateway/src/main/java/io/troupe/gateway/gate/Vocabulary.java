@@ -72,6 +72,7 @@ final class Vocabulary {
           VolumeCommand.CloseFiles _,
           VolumeCommand.GetIncarnation _,
           VolumeCommand.Reopen _,
+          VolumeCommand.RenewSession _,
           VolumeCommand.EndSession _,
           VolumeCommand.ClaimLocks _,
           VolumeCommand.TellLocks _,

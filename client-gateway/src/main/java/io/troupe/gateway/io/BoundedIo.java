@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +51,11 @@ public final class BoundedIo {
     this.below = below;
     this.retry = retry;
     this.whereabouts = whereabouts;
+  }
+
+  /** Another one, whose attempts pass a filter. */
+  BoundedIo through(UnaryOperator<ObjectIo> filter) {
+    return new BoundedIo(filter.apply(below), retry, whereabouts);
   }
 
   private record Key(FileId file, OsdId osd) {}

@@ -18,6 +18,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 
 /** Reads and writes ranges of files, on the OSDs that hold them. Thread-safe. */
 public final class StripedIo {
@@ -25,6 +26,11 @@ public final class StripedIo {
 
   public StripedIo(BoundedIo objects) {
     this.objects = objects;
+  }
+
+  /** Another one to the same OSDs, in which each attempt of a request passes a filter. */
+  public StripedIo through(UnaryOperator<ObjectIo> filter) {
+    return new StripedIo(objects.through(filter));
   }
 
   /** See {@link ObjectIo#isThere}. */

@@ -3,7 +3,6 @@ package io.troupe.gateway.locks;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.locks.FileLocks;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
 import io.troupe.actors.locks.LockTable;
@@ -21,6 +20,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongConsumer;
+import java.util.function.LongPredicate;
+import java.util.stream.Stream;
 
 /**
  * The locks that programs have by one client. Whose those of a file are the client tells by itself
@@ -44,25 +46,6 @@ public final class ClientLocks {
   /** Of calls of {@link #tick}: an MRC that began anew has to hear of locks in time. */
   private static final int TOLD_EACH = 4;
 
-  /**
-   * Who wants something.
-   *
-   * @param request by which it can be taken back
-   * @param anew the file may have changed before
-   */
-  private record Waiter(
-      long inode,
-      Lock lock,
-      boolean waits,
-      long request,
-      boolean anew,
-      long since,
-      CompletableFuture<Result<Boolean>> answer) {
-    Waiter afterClaim(boolean isAnew) {
-      return new Waiter(inode, lock, waits, request, isAnew, since, answer);
-    }
-  }
-
   private final LockPort port;
   private final Timer timer;
 
@@ -82,6 +65,11 @@ public final class ClientLocks {
   private List<Runnable> due = new ArrayList<>();
 
   private int ticks;
+
+  /** Numbers up to this one belong to claims that a revocation may have overtaken. */
+  private long revokedUpTo;
+
+  private volatile LongConsumer onLost = inode -> {};
 
   /** Spares closes the lock where nobody locks anything. */
   private volatile boolean used;
@@ -130,8 +118,7 @@ public final class ClientLocks {
     if (isShared) {
       want(w);
     } else {
-      var unused =
-          port.claim(inode, numbers.incrementAndGet()).thenAccept(claimed -> claimed(w, claimed));
+      claim(w);
     }
     return w.answer();
   }
@@ -146,14 +133,26 @@ public final class ClientLocks {
     }
   }
 
-  private void claimed(Waiter w, Result<Boolean> claimed) {
+  private void claim(Waiter w) {
+    long number = numbers.incrementAndGet();
+    var unused = port.claim(w.inode(), number).thenAccept(claimed -> claimed(w, number, claimed));
+  }
+
+  private void claimed(Waiter w, long number, Result<Boolean> claimed) {
     with(
         () -> {
+          if (number <= revokedUpTo && claimed instanceof Result.Ok<Boolean>) {
+            Waiter again = w.afterClaim(true);
+            if (claiming.replace(w.request(), w, again)) {
+              due.add(() -> claim(again));
+            }
+            return;
+          }
           if (!claiming.remove(w.request(), w)) {
             return; // it was taken back
           }
           switch (claimed) {
-            case Result.Ok<Boolean>(Boolean anew) -> set(w.afterClaim(anew));
+            case Result.Ok<Boolean>(Boolean anew) -> set(w.afterClaim(anew || w.anew()));
             case Result.Failed<Boolean> f
                 when f.errno() == Errno.ENOLCK && port.mayShare(w.inode()) -> {
               shareIfOpen(w.inode());
@@ -218,21 +217,55 @@ public final class ClientLocks {
     pump(w.inode());
   }
 
-  // ---- files that others lock, too
+  // ---- the session
 
-  /** A process that this one follows had these: the MRC is told that they are this one's, too. */
-  public void inherit(long inode, List<Lock> locks) {
+  /** Restores the locks of the previous process; the caller reports the claim. */
+  public synchronized void inherit(long inode, List<Lock> locks) {
+    used = true;
+    alone.replace(inode, 0, locks);
+  }
+
+  /** Whether a program has a lock on the file. */
+  public boolean isLocked(long inode) {
+    if (!used) {
+      return false;
+    }
+    synchronized (this) {
+      SharedFile<Waiter> file = shared.get(inode);
+      return file == null ? alone.inodes().contains(inode) : file.holdsAny();
+    }
+  }
+
+  /** The files that have locks or are shared. */
+  public synchronized List<Long> files(LongPredicate which) {
+    return Stream.concat(alone.inodes().stream(), shared.keySet().stream())
+        .filter(which::test)
+        .toList();
+  }
+
+  /** Sets the listener for files whose locks were revoked; it must not block. */
+  public void onLost(LongConsumer listener) {
+    onLost = listener;
+  }
+
+  /** The MRC has none of this client's locks on the file. */
+  public void revoked(long inode) {
     with(
         () -> {
-          if (port.isOpen(inode)) {
-            FileLocks<Waiter> held = new FileLocks<>();
-            locks.forEach(held::put);
-            used = true;
-            shared.put(inode, new SharedFile<>(held));
+          revokedUpTo = numbers.get();
+          SharedFile<Waiter> file = shared.getOrDefault(inode, new SharedFile<>(alone.take(inode)));
+          List<Lock> held = file.revoke();
+          if (!held.isEmpty()) {
+            shared.remove(inode);
+            port.lost(inode, held);
+            file.end().forEach(this::granted);
+            file.giveUp(w -> true).forEach(w -> refused(w, Errno.EIO));
+            due.add(() -> onLost.accept(inode));
           }
         });
-    pump(inode);
   }
+
+  // ---- files that others lock, too
 
   /** From now on the MRC tells whose the locks of the file are. */
   private SharedFile<Waiter> share(long inode) {
@@ -247,7 +280,9 @@ public final class ClientLocks {
   }
 
   private void shareIfOpen(long inode) {
-    if (port.isOpen(inode) && alone.count(inode) <= VolumeCommand.MAX_LOCKS) {
+    if (port.isOpen(inode)
+        && !port.isLost(inode)
+        && alone.count(inode) <= VolumeCommand.MAX_LOCKS) {
       share(inode).heard();
     }
   }
@@ -270,7 +305,7 @@ public final class ClientLocks {
   private void place(Waiter w) {
     SharedFile<Waiter> file = shared.get(w.inode());
     if (file == null) {
-      refused(w, Errno.EBADF); // it was closed meanwhile
+      refused(w, port.isLost(w.inode()) ? Errno.EIO : Errno.EBADF); // or closed meanwhile
     } else if (file.count() >= VolumeCommand.MAX_LOCKS) {
       refused(w, Errno.ENOLCK);
     } else {
@@ -399,8 +434,13 @@ public final class ClientLocks {
   }
 
   /** Whether that has been done. */
-  public synchronized boolean hasTold() {
-    return shared.values().stream().noneMatch(SharedFile::isUntold);
+  public boolean hasTold() {
+    return hasTold(inode -> true);
+  }
+
+  public synchronized boolean hasTold(LongPredicate which) {
+    return shared.entrySet().stream()
+        .noneMatch(e -> which.test(e.getKey()) && e.getValue().isUntold());
   }
 
   /** Called every second or so: nothing rests on one message. */

@@ -58,6 +58,14 @@ public interface LockPort {
    */
   CompletionStage<Result<Boolean>> claim(long inode, long number);
 
+  /** Programs have lost these locks. Called under the monitor of the locks. */
+  default void lost(long inode, List<Lock> locks) {}
+
+  /** Whether a program that has lost locks on the file still has it open. */
+  default boolean isLost(long inode) {
+    return false;
+  }
+
   /** Whether this client has the file open. */
   boolean isOpen(long inode);
 

@@ -163,6 +163,26 @@ final class SharedFile<W> {
     return held.splits(owner, start, end);
   }
 
+  boolean holdsAny() {
+    return held.holdsAny();
+  }
+
+  /**
+   * The MRC has dropped this client's state, so an answer on its way is void. Returns the locks.
+   */
+  List<Lock> revoke() {
+    kept = new FileLocks<>();
+    abandonTelling();
+    tellAnew();
+    return held.held();
+  }
+
+  private void abandonTelling() {
+    telling = 0;
+    giving.addAll(0, given);
+    given = List.of();
+  }
+
   /** Locks and wishes. */
   int count() {
     return wishes.size() + held.held().size();
@@ -211,9 +231,7 @@ final class SharedFile<W> {
     isPaused = false;
     hasNews = true;
     if (telling != 0 && !isSent && !isNew) {
-      telling = 0; // that may take longer than others wait to hear of locks
-      giving.addAll(0, given);
-      given = List.of();
+      abandonTelling(); // that may take longer than others wait to hear of locks
     }
   }
 

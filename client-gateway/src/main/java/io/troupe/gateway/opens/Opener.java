@@ -27,6 +27,7 @@ import io.troupe.gateway.io.Timer;
 import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.ports.MrcClock;
+import io.troupe.gateway.session.SessionLeases;
 import io.troupe.gateway.succession.Memo;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -66,25 +67,7 @@ public final class Opener implements NewOpens {
   private final ChangeCalls changes;
   private volatile boolean closed;
 
-  /**
-   * Makes one.
-   *
-   * @param session what is opened is open for as long as this actor lives
-   */
-  public Opener(
-      VolumeId volume,
-      ClusterPort cluster,
-      Mrc mrc,
-      MrcClock clock,
-      Timer timer,
-      FileContent content,
-      Flush flush,
-      Handles handles,
-      ActorRef<SessionEvent> session) {
-    this(volume, cluster, mrc, clock, timer, content, flush, handles, session, Optional.empty());
-  }
-
-  /** The same of a client that may make files by itself. */
+  /** Makes one; with backlogs it may create files by itself. */
   public Opener(
       VolumeId volume,
       ClusterPort cluster,
@@ -95,6 +78,7 @@ public final class Opener implements NewOpens {
       Flush flush,
       Handles handles,
       ActorRef<SessionEvent> session,
+      SessionLeases leases,
       Optional<Backlogs> backlogs) {
     this.changes = new ChangeCalls(volume, mrc, backlogs);
     this.volume = volume;
@@ -103,7 +87,7 @@ public final class Opener implements NewOpens {
     this.content = content;
     this.flush = flush;
     this.handles = handles;
-    this.opens = new OpensAtMrc(cluster, this::incarnation, session);
+    this.opens = new OpensAtMrc(cluster, leases, this::incarnation, session);
     this.closes = new Closes(timer, opens::close);
     this.truncates = new Truncates(mrc, clock, handles, opens);
   }
@@ -245,9 +229,9 @@ public final class Opener implements NewOpens {
   }
 
   /** Of a file that is open, or is not. */
-  public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes) {
+  public CompletionStage<Result<Attributes>> truncate(long inode, long sizeBytes, Memo memo) {
     return truncates
-        .ask(new FileId(volume, inode), sizeBytes, Memo.ofCall())
+        .ask(new FileId(volume, inode), sizeBytes, memo)
         .thenApply(r -> r.map(this::cut));
   }
 
@@ -466,7 +450,9 @@ public final class Opener implements NewOpens {
         mrc.askWhen(
             () -> !opens.isClosing(partition, inode), // which could take the locks away
             partition,
-            r -> new VolumeCommand.ClaimLocks(inode, opens.session(), r, true, number));
+            r ->
+                new VolumeCommand.ClaimLocks(
+                    inode, opens.session(), r, true, number, opens.leases().epoch(partition)));
     return claimed.thenCompose(
         answer ->
             opens.locksAnswered(partition, inode, answer, asked)

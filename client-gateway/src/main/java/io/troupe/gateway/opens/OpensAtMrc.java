@@ -7,11 +7,12 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.gateway.io.Guarded;
 import io.troupe.gateway.ports.ClusterPort;
+import io.troupe.gateway.session.SessionLeases;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
@@ -41,6 +42,7 @@ public final class OpensAtMrc {
   }
 
   private final ClusterPort cluster;
+  private final SessionLeases leases;
   private final Function<PartitionId, CompletionStage<Result<Incarnation>>> incarnations;
   private volatile ActorRef<SessionEvent> session;
   private final Map<PartitionId, PartitionOpens> partitions = new HashMap<>();
@@ -49,13 +51,15 @@ public final class OpensAtMrc {
   /**
    * For one session, which has nothing open yet.
    *
-   * @param incarnations asks a Volume, once
+   * @param incarnations asks a Volume once, while the session is not durable
    */
   public OpensAtMrc(
       ClusterPort cluster,
+      SessionLeases leases,
       Function<PartitionId, CompletionStage<Result<Incarnation>>> incarnations,
       ActorRef<SessionEvent> session) {
     this.cluster = cluster;
+    this.leases = leases;
     this.incarnations = incarnations;
     this.session = session;
   }
@@ -82,6 +86,44 @@ public final class OpensAtMrc {
     tick();
   }
 
+  public SessionLeases leases() {
+    return leases;
+  }
+
+  /** Distrusts all claims in a partition until {@link #report}, and returns their files. */
+  public synchronized List<Long> suspend(PartitionId partition) {
+    of(partition).unknownAgain();
+    return of(partition).claimed();
+  }
+
+  /** The MRC has revoked this client's claim on a file. */
+  public synchronized void revoked(PartitionId partition, long inode) {
+    of(partition).revoked(inode);
+  }
+
+  /** Takes over the previous process's claim on an open file. */
+  public void inheritClaim(PartitionId partition, long inode) {
+    synchronized (this) {
+      of(partition).inherits(inode);
+    }
+    tell(partition);
+  }
+
+  /** Reports all opens and locks in a partition again. */
+  public void report(PartitionId partition, Incarnation now) {
+    synchronized (this) {
+      of(partition).unknownAgain();
+      of(partition).answered(now);
+    }
+    whenBegunAnew.run();
+    tell(partition);
+  }
+
+  /** Whether the partition has acknowledged all opens and claims. */
+  public synchronized boolean hasReported(PartitionId partition) {
+    return of(partition).hasReported();
+  }
+
   /** Which one serves a partition, as far as this client knows. */
   public synchronized Optional<Incarnation> incarnation(PartitionId partition) {
     PartitionOpens p = partitions.get(partition);
@@ -104,6 +146,11 @@ public final class OpensAtMrc {
   /** Whether the MRC has still to answer a close of the file. */
   synchronized boolean isClosing(PartitionId partition, long inode) {
     return of(partition).isClosing(inode);
+  }
+
+  /** Whether a repeated close may still take a newer open of the file away, and its locks. */
+  public synchronized boolean hasStrayClose(PartitionId partition, long inode) {
+    return of(partition).hasStrayClose(inode);
   }
 
   /** Others lock the file, too: the MRC tells from now on whose its locks are. */
@@ -132,9 +179,9 @@ public final class OpensAtMrc {
     PartitionOpens.Opening opening;
     boolean asks;
     synchronized (this) {
-      PartitionOpens p = partitions.computeIfAbsent(partition, i -> new PartitionOpens());
+      PartitionOpens p = of(partition);
       opening = p.begin(inode);
-      asks = p.isUnknown() && p.asks();
+      asks = (p.isUnknown() || leases.isIdle(partition)) && p.asks();
     }
     if (asks) {
       ask(partition);
@@ -159,7 +206,7 @@ public final class OpensAtMrc {
   public void close(PartitionId partition, List<Long> inodes) {
     Optional<PartitionOpens.Closing> now;
     synchronized (this) {
-      now = partitions.computeIfAbsent(partition, i -> new PartitionOpens()).close(inodes);
+      now = of(partition).close(inodes);
     }
     send(partition, now);
   }
@@ -188,15 +235,28 @@ public final class OpensAtMrc {
       }
       tell(partition);
     }
+    leases.tick();
   }
 
   private PartitionOpens of(PartitionId partition) {
-    return Objects.requireNonNull(partitions.get(partition));
+    return partitions.computeIfAbsent(partition, i -> new PartitionOpens());
+  }
+
+  private CompletionStage<Result<Incarnation>> poll(PartitionId partition) {
+    if (leases.isDurable()) {
+      return leases.renew(partition);
+    }
+    leases.usedWithoutSession(partition);
+    return incarnations.apply(partition);
+  }
+
+  private CompletionStage<Result<Done>> askVolume(
+      PartitionId partition, Function<ActorRef<Result<Done>>, VolumeCommand> command) {
+    return Guarded.ask(() -> cluster.askVolume(partition, command));
   }
 
   private void ask(PartitionId partition) {
-    incarnations
-        .apply(partition)
+    Guarded.ask(() -> poll(partition))
         .whenComplete(
             (result, failure) -> {
               Optional<PartitionOpens.Closing> closes;
@@ -219,7 +279,9 @@ public final class OpensAtMrc {
 
   private void tell(PartitionId partition) {
     Optional<PartitionOpens.Page> next;
+    long epoch;
     synchronized (this) {
+      epoch = leases.epoch(partition);
       next = of(partition).nextPage();
     }
     if (next.isEmpty()) {
@@ -227,11 +289,11 @@ public final class OpensAtMrc {
     }
     PartitionOpens.Page page = next.get();
     CompletionStage<Result<Done>> s =
-        cluster.askVolume(
+        askVolume(
             partition,
             r ->
                 new VolumeCommand.Reopen(
-                    page.incarnation(), page.round(), session, page.files(), r));
+                    page.incarnation(), page.round(), session, page.files(), r, epoch));
     s.whenComplete(
         (result, failure) -> {
           if (failure == null && result instanceof Result.Ok<Done>) {
@@ -265,7 +327,7 @@ public final class OpensAtMrc {
   /** What is not answered the next tick sends again. */
   private void send(PartitionId partition, PartitionOpens.Closing closes) {
     CompletionStage<Result<Done>> s =
-        cluster.askVolume(
+        askVolume(
             partition,
             r ->
                 new VolumeCommand.CloseFiles(

@@ -222,6 +222,11 @@ final class PartitionOpens {
     return closing.containsKey(inode);
   }
 
+  /** Whether that close is from before the last report, so that its open may not be counted. */
+  boolean hasStrayClose(long inode) {
+    return strays.stream().anyMatch(n -> sent.getOrDefault(n, List.of()).contains(inode));
+  }
+
   boolean holdsBack() {
     return !heldBack.isEmpty();
   }
@@ -247,6 +252,24 @@ final class PartitionOpens {
     return new Asked(incarnation, names);
   }
 
+  /** The files whose locks this client has claimed, or asked for. */
+  List<Long> claimed() {
+    return List.copyOf(locks.keySet());
+  }
+
+  /** The client has no locks on the file any more. */
+  void revoked(long inode) {
+    locks.replace(inode, Claim.ASKED);
+  }
+
+  /** The previous process had locks on the file; its claim is reported as this one's. */
+  void inherits(long inode) {
+    if (counts.containsKey(inode)) {
+      locks.put(inode, Claim.KNOWN);
+      toTell.add(inode);
+    }
+  }
+
   /** From now on the Volume tells whose they are. */
   void sharesLocks(long inode) {
     locks.remove(inode);
@@ -261,7 +284,8 @@ final class PartitionOpens {
    */
   boolean locksAnswered(long inode, boolean given, Asked asked) {
     if (!given) {
-      locks.remove(inode);
+      locks.remove(inode, Claim.ASKED); // earlier locks are reported until they are shared
+
     } else if (asked().equals(asked)) {
       locks.replace(inode, Claim.GIVEN);
     }
@@ -298,6 +322,11 @@ final class PartitionOpens {
   /** Nothing is left to be told. */
   boolean hasTold() {
     return toTell.isEmpty() && page.isEmpty() && (incarnation.isPresent() || counts.isEmpty());
+  }
+
+  /** Nor is an open under way that an earlier incarnation may have counted. */
+  boolean hasReported() {
+    return hasTold() && underWay.stream().noneMatch(o -> o.inPass);
   }
 
   void unanswered() {

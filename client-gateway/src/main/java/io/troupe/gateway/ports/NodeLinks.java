@@ -367,7 +367,12 @@ public final class NodeLinks {
                     this.<Result<List<String>>>ask(
                             node,
                             List.of(node),
-                            r -> new RelayCommand.Stay(sessions, ended, r),
+                            r ->
+                                new RelayCommand.Stay(
+                                    sessions,
+                                    ended,
+                                    r,
+                                    view.get().protocol() >= Protocol.RESILIENCE),
                             STAY_LIMIT)
                         .thenAccept(answer -> givenUp.accept(answer.orThrow()))
                         .exceptionally(failure -> null))

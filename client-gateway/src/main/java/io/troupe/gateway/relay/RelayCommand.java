@@ -9,6 +9,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
+import io.troupe.actors.serialization.Added;
 import io.troupe.actors.serialization.KryoSerializable;
 import io.troupe.actors.volume.VolumeCommand;
 import java.util.List;
@@ -50,8 +51,14 @@ public sealed interface RelayCommand extends KryoSerializable {
   /**
    * Each second: which sessions the guest has, by their names, and which it has ended. Answered
    * with those of the former that this node has given up.
+   *
+   * @param areDurable the sessions outlive their stand-ins, so the node replaces those instead
    */
-  record Stay(List<String> sessions, List<String> ended, ActorRef<Result<List<String>>> replyTo)
+  record Stay(
+      List<String> sessions,
+      List<String> ended,
+      ActorRef<Result<List<String>>> replyTo,
+      @Added boolean areDurable)
       implements ToGate {
     public Stay {
       sessions = List.copyOf(sessions);

@@ -1,4 +1,4 @@
-/** The client's session: the actor that holds what the client has open. */
+/** The client's session: its leases with the partitions, and the actor that receives its events. */
 @NullMarked
 package io.troupe.gateway.session;
 

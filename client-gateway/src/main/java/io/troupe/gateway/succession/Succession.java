@@ -43,7 +43,7 @@ public interface Succession {
   /** A handle of the process before. */
   record Inherited(long handle, long inode, Optional<Written> written) {}
 
-  /** It changes where the cluster has given this client up. */
+  /** The session keeps its name across takeovers, once all nodes have durable sessions. */
   Identity identity();
 
   /**

@@ -32,6 +32,7 @@ final class FileLocking {
     this.bequest = bequest;
     this.locks = locks;
     this.pageDrops = pageDrops;
+    locks.onLost(inode -> pageDrops.drop(inode, 0)); // cached pages would hide the error
   }
 
   /** Replies when the lock is set, or cannot be. */

@@ -4,6 +4,7 @@ import io.troupe.actors.session.SessionEvent;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** How often each session has the file open. */
@@ -42,6 +43,10 @@ public final class OpenTable {
   /** Nobody else has the file open. */
   public boolean isOnlyOf(ActorRef<SessionEvent> session) {
     return opens.isEmpty() || (opens.size() == 1 && opens.containsKey(session));
+  }
+
+  public boolean isHeldByAny(Predicate<ActorRef<SessionEvent>> which) {
+    return opens.keySet().stream().anyMatch(which);
   }
 
   public boolean holds(ActorRef<SessionEvent> session) {

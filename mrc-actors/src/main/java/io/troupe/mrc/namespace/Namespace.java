@@ -336,6 +336,11 @@ public final class Namespace {
     return ClaimRecords.all(partition, records);
   }
 
+  /** The files that durable sessions have open or locked. */
+  public List<SessionFiles.Entry> sessionFiles() {
+    return SessionFiles.all(partition, records);
+  }
+
   /** The files whose OSDs may have a newer size. */
   public List<SizeMarks.Mark> sizeMarks() {
     return SizeMarks.all(partition, records);

@@ -33,6 +33,7 @@ import io.troupe.mrc.placement.FilePlacement;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
@@ -449,6 +450,17 @@ public final class NamespaceChange {
 
   public Optional<SizeMarks.Mark> sizeMark(long inode) {
     return SizeMarks.find(tree.partition, overlay, inode);
+  }
+
+  /** Records nothing for a file that is gone, so that a removed volume stays empty. */
+  public void putSessionFile(SessionFiles.Entry entry) {
+    if (tree.takesNames() && tree.inode(entry.inode()).isPresent()) {
+      SessionFiles.put(tree.partition, overlay, entry);
+    }
+  }
+
+  public void removeSessionFile(UUID session, long inode) {
+    SessionFiles.delete(tree.partition, overlay, session, inode);
   }
 
   public void setSizeMark(SizeMarks.Mark mark) {

@@ -27,8 +27,8 @@ public enum Table {
   /** volume, partition → policy and counters. */
   HEAD("mrc.head"),
   /**
-   * volume, partition, holder → 1: it may have delegations. Also has the {@link SizeMarks} and
-   * {@link ClaimRecords}.
+   * volume, partition, holder → 1: it may have delegations. Also has the {@link SizeMarks}, {@link
+   * ClaimRecords} and {@link SessionFiles}.
    */
   HOLDER("mrc.holder"),
   /** volume, partition, number → see {@link Feed}. */

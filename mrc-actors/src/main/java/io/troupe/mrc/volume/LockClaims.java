@@ -6,12 +6,15 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.locks.Lock;
+import io.troupe.actors.locks.LockWish;
 import io.troupe.actors.locks.LocksTold;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
+import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
-import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -27,7 +30,7 @@ import org.apache.pekko.actor.typed.ActorRef;
  * the first tells what it has, and from then on they are told from here ({@link SharedLocks}).
  */
 final class LockClaims {
-  /** Of which files somebody has locks, on the disk: others wait for these after a begin. */
+  /** Marks the files locked by clients without a durable session, for the grace period. */
   interface Notes {
     boolean has(long inode);
 
@@ -38,22 +41,19 @@ final class LockClaims {
     void remove(long inode);
   }
 
-  /**
-   * Who tells whose the locks of a file are.
-   *
-   * @param shares whether it leaves that to the Volume where others want some
-   */
-  private record Locker(ActorRef<SessionEvent> session, boolean shares) {}
-
   private final PartitionId partition;
   private final OpenCounts openCounts;
   private final Grace grace;
   private final LongPredicate entityMayKnow;
   private final Notes notes;
-  private final Map<Long, Locker> lockers = new HashMap<>();
+  private final LockSessions sessions;
 
-  /** The same clients, where they go on under another session. */
-  private final Map<Long, Locker> heirs = new HashMap<>();
+  /**
+   * The clients that keep their locks on a file to themselves, and whether each would share them.
+   * After a takeover a file can have several, and none grants a lock until the others have
+   * reported.
+   */
+  private final Map<Long, Map<ActorRef<SessionEvent>, Boolean>> claims = new HashMap<>();
 
   private final SharedLocks shared;
 
@@ -70,33 +70,74 @@ final class LockClaims {
       PartitionId partition,
       Function<LongPredicate, Notes> notes,
       OpenCounts openCounts,
+      LockSessions sessions,
       Grace grace,
       LongPredicate entityMayKnow) {
-    this(partition, notes, openCounts, grace, entityMayKnow, EnumSet.allOf(SharedLocks.Rule.class));
+    this(
+        partition,
+        notes,
+        openCounts,
+        sessions,
+        grace,
+        entityMayKnow,
+        EnumSet.allOf(SharedLocks.Rule.class));
   }
 
   LockClaims(
       PartitionId partition,
       Function<LongPredicate, Notes> notes,
       OpenCounts openCounts,
+      LockSessions sessions,
       Grace grace,
       LongPredicate entityMayKnow,
       Set<SharedLocks.Rule> rules) {
     this.partition = partition;
     this.openCounts = openCounts;
+    this.sessions = sessions;
     this.grace = grace;
     this.entityMayKnow = entityMayKnow;
     this.shared = new SharedLocks(this::wake, rules);
     this.notes = notes.apply(this::isLocked);
   }
 
-  private boolean isLocker(long inode, ActorRef<SessionEvent> session) {
-    Locker locker = lockers.get(inode);
-    return locker != null && locker.session().equals(session);
+  private Map<ActorRef<SessionEvent>, Boolean> claimsOf(long inode) {
+    return claims.getOrDefault(inode, Map.of());
+  }
+
+  private boolean hasClaim(long inode, ActorRef<SessionEvent> session) {
+    return claimsOf(inode).containsKey(session);
+  }
+
+  private void addClaim(long inode, ActorRef<SessionEvent> session, boolean shares) {
+    claims.computeIfAbsent(inode, i -> new LinkedHashMap<>()).put(session, shares);
+    sessions.locksReported(inode, session);
+  }
+
+  private boolean removeClaim(long inode, ActorRef<SessionEvent> session) {
+    boolean had = hasClaim(inode, session);
+    if (had) {
+      claimsOf(inode).remove(session);
+      claims.remove(inode, Map.of());
+    }
+    return had;
+  }
+
+  private List<ActorRef<SessionEvent>> otherClaimants(long inode, ActorRef<SessionEvent> session) {
+    return claimsOf(inode).keySet().stream().filter(s -> !s.equals(session)).toList();
+  }
+
+  /** Whether another client may have locks on the file that are not known here. */
+  private boolean isBlocked(long inode, ActorRef<SessionEvent> session) {
+    return !otherClaimants(inode, session).isEmpty()
+        || sessions.isReservedForOthers(inode, session);
   }
 
   private boolean isLocked(long inode) {
-    return lockers.containsKey(inode) || shared.has(inode);
+    return claims.containsKey(inode) || shared.has(inode);
+  }
+
+  private boolean isDurable(ActorRef<SessionEvent> session) {
+    return sessions.epoch(session) != 0;
   }
 
   /** To be lost at worst: who waits for news asks again after a while. */
@@ -106,36 +147,54 @@ final class LockClaims {
 
   void claim(VolumeCommand.ClaimLocks c, Consumer<Result<Done>> answer) {
     long inode = c.inode();
-    if (isLocker(inode, c.session())) {
-      answer.accept(claimNoted(c));
-    } else if (mayBeLocked(inode)) {
+    ActorRef<SessionEvent> session = c.session();
+    if (c.epoch() != sessions.epoch(session)) {
+      answer.accept(outdated());
+    } else if (mayBeLocked(inode)
+        && (!isLocked(inode) || (isDurable(session) && hasClaim(inode, session)))) {
       answer.accept(
           Result.failed(
               Errno.EAGAIN, "another client may still tell that it has locks of file " + inode));
-    } else if (isLocked(inode) || openCounts.opens(inode, c.session()) == 0) {
+    } else if (openCounts.opens(inode, session) == 0) {
+      answer.accept(notOpen(inode));
+    } else if (sessions.revokeOverdue(inode, otherClaimants(inode, session))) {
+      answer.accept(Result.failed(Errno.EAGAIN, "locks on file " + inode + " are being revoked"));
+    } else if (shared.has(inode) || isBlocked(inode, session)) {
       answer.accept(claimNoted(c));
     } else {
       noted(
-          inode, noted -> answer.accept(noted instanceof Result.Ok<Done> ? claimNoted(c) : noted));
+          inode,
+          session,
+          noted -> answer.accept(noted instanceof Result.Ok<Done> ? claimNoted(c) : noted));
     }
   }
 
-  /** Since before the partition began, by somebody who has not told yet. */
-  private boolean mayBeLocked(long inode) {
-    return !grace.isOverFor(inode) && notes.has(inode) && !isLocked(inode);
+  private static <T> Result<T> outdated() {
+    return Result.failed(Errno.EAGAIN, "the client has to renew its session first");
   }
 
-  /** Goes on when it is on the disk that somebody may have locks of the file. */
-  private void noted(long inode, Consumer<Result<Done>> then) {
-    boolean isOld = notes.has(inode);
-    notes.add(
-        inode,
-        noted -> {
-          then.accept(noted);
-          if (!isLocked(inode) && !isOld) {
-            notes.remove(inode);
-          }
-        });
+  /** Since before the partition began, by a client without a durable session. */
+  private boolean mayBeLocked(long inode) {
+    return !grace.isOverFor(inode) && notes.has(inode);
+  }
+
+  /** Goes on when it is on the disk that the session may have locks of the file. */
+  private void noted(long inode, ActorRef<SessionEvent> session, Consumer<Result<Done>> then) {
+    if (isDurable(session)) {
+      sessions.recordLocks(inode, session, then);
+    } else if (hasClaim(inode, session) || shared.has(inode, session)) {
+      then.accept(Result.ok(Done.DONE));
+    } else {
+      boolean isOld = notes.has(inode);
+      notes.add(
+          inode,
+          noted -> {
+            then.accept(isDurable(session) ? outdated() : noted);
+            if (!isLocked(inode) && !isOld) {
+              notes.remove(inode);
+            }
+          });
+    }
   }
 
   /** Much may have happened since it was asked. */
@@ -144,12 +203,10 @@ final class LockClaims {
     if (openCounts.opens(inode, c.session()) == 0) {
       return notOpen(inode);
     }
-    if (!shared.has(inode)) {
-      lockers.putIfAbsent(inode, new Locker(c.session(), c.shares()));
-    }
-    if (!isLocker(inode, c.session()) || shared.has(inode)) {
+    if (shared.has(inode) || isBlocked(inode, c.session())) {
       return Result.failed(Errno.ENOLCK, "another client has locks of file " + inode);
     }
+    addClaim(inode, c.session(), c.shares());
     openCounts.locksTold(c.session(), c.number());
     return Result.ok(Done.DONE);
   }
@@ -167,35 +224,41 @@ final class LockClaims {
     if (openCounts.opens(inode, session) == 0) {
       return Optional.of(notOpen(inode));
     }
-    Locker locker = lockers.get(inode);
-    return locker == null || locker.shares() || locker.session().equals(session)
+    return hasClaim(inode, session) || !claimsOf(inode).containsValue(false)
         ? Optional.empty()
         : Optional.of(
             Result.failed(
                 Errno.ENOLCK, "a client of an earlier version has locks of file " + inode));
   }
 
+  /** Revokes the locks of overdue sessions that conflict with the wanted ones, or may do so. */
+  private void makeWay(long inode, ActorRef<SessionEvent> session, List<Lock> wanted) {
+    if (!wanted.isEmpty() && !sessions.isOverdue(session)) {
+      List<ActorRef<SessionEvent>> owners = new ArrayList<>(otherClaimants(inode, session));
+      owners.addAll(shared.conflicting(inode, wanted, sessions::isOverdue));
+      sessions.revokeOverdue(inode, owners);
+    }
+  }
+
   void tell(VolumeCommand.TellLocks c) {
     long inode = c.inode();
-    Locker locker = lockers.get(inode);
-    Optional<Result<LocksTold>> refusal = refusal(inode, c.session());
+    ActorRef<SessionEvent> session = c.session();
+    Optional<Result<LocksTold>> refusal =
+        c.epoch() == sessions.epoch(session) ? refusal(inode, session) : Optional.of(outdated());
     if (refusal.isPresent()) {
       c.replyTo().tell(refusal.get());
-    } else if (locker != null && !locker.session().equals(c.session())) {
-      asking.computeIfAbsent(inode, i -> new HashSet<>()).add(c.session());
-      wake(inode, locker.session());
-      // It may be the same client, under another session by now: what it has stays its own.
-      c.replyTo().tell(c.held().isEmpty() ? Result.ok(LocksTold.UNSETTLED) : tellShared(c, false));
-    } else if (isLocked(inode)) {
-      c.replyTo().tell(tellNoted(c, grace.isOverFor(inode)));
-    } else {
-      boolean isSettled = grace.isOverFor(inode) || !notes.has(inode);
-      noted(
-          inode,
-          noted ->
-              c.replyTo()
-                  .tell(noted instanceof Result.Failed<Done> f ? f.as() : tellNoted(c, isSettled)));
+      return;
     }
+    makeWay(inode, session, c.wishes().stream().map(LockWish::lock).toList());
+    // A client without a durable session claims only files on which no other client has locks.
+    boolean wasAlone = !isDurable(session) && hasClaim(inode, session);
+    boolean isSettled = wasAlone || !mayBeLocked(inode);
+    noted(
+        inode,
+        session,
+        noted ->
+            c.replyTo()
+                .tell(noted instanceof Result.Failed<Done> f ? f.as() : tellNoted(c, isSettled)));
   }
 
   /**
@@ -205,31 +268,50 @@ final class LockClaims {
    */
   private Result<LocksTold> tellNoted(VolumeCommand.TellLocks c, boolean isSettled) {
     long inode = c.inode();
-    if (openCounts.opens(inode, c.session()) == 0) {
+    ActorRef<SessionEvent> session = c.session();
+    if (openCounts.opens(inode, session) == 0) {
       return notOpen(inode);
     }
-    if (lockers.containsKey(inode) && !isLocker(inode, c.session())) {
-      return Result.ok(LocksTold.UNSETTLED); // it asks again
+    boolean isBlocked = isBlocked(inode, session);
+    if (isBlocked
+        && c.held().isEmpty()
+        && !hasClaim(inode, session)
+        && !shared.has(inode, session)) {
+      sessions.locksReported(inode, session);
+      return Result.ok(blocked(c)); // a claimant with too many locks to share can still add some
     }
-    boolean wasAlone = lockers.containsKey(inode); // so that nobody else has any
-    Result<LocksTold> told = tellShared(c, wasAlone || isSettled);
-    if (told instanceof Result.Ok<LocksTold>) {
-      lockers.remove(inode);
+    Result<LocksTold> told =
+        shared.tell(
+            c, isSettled, isBlocked, openCounts.locksTold(session), openCounts.name(session));
+    if (told instanceof Result.Failed<LocksTold>) {
+      return told;
+    }
+    openCounts.locksTold(session, c.number());
+    sessions.locksReported(inode, session);
+    if (removeClaim(inode, session)) {
       wakeAsking(inode);
     }
-    return told;
+    return isBlocked ? Result.ok(blocked(c)) : told;
   }
 
-  private Result<LocksTold> tellShared(VolumeCommand.TellLocks c, boolean isSettled) {
-    Result<LocksTold> told =
-        shared.tell(c, isSettled, openCounts.locksTold(c.session()), openCounts.name(c.session()));
-    if (told instanceof Result.Ok<LocksTold>) {
-      openCounts.locksTold(c.session(), c.number());
+  /** Asks the claimants to report. A silent one counts as holding the whole file. */
+  private LocksTold blocked(VolumeCommand.TellLocks c) {
+    List<ActorRef<SessionEvent>> claimants = otherClaimants(c.inode(), c.session());
+    wakeLater(c.inode(), c.session());
+    claimants.forEach(claimant -> wake(c.inode(), claimant));
+    if (!sessions.awaitsSilent(c.inode(), claimants)) {
+      return LocksTold.UNSETTLED;
     }
-    return told;
+    List<Long> waiting = c.wishes().stream().filter(LockWish::waits).map(LockWish::number).toList();
+    return new LocksTold(true, List.of(), waiting, List.of());
   }
 
-  private void wakeAsking(long inode) {
+  private void wakeLater(long inode, ActorRef<SessionEvent> session) {
+    asking.computeIfAbsent(inode, i -> new LinkedHashSet<>()).add(session);
+  }
+
+  /** A claim or a reservation of the file has ended. */
+  void wakeAsking(long inode) {
     Set<ActorRef<SessionEvent>> waiting = asking.remove(inode);
     if (waiting != null) {
       waiting.forEach(session -> wake(inode, session));
@@ -238,12 +320,22 @@ final class LockClaims {
 
   void find(VolumeCommand.FindLock c) {
     Optional<Result<List<Lock>>> refusal = refusal(c.inode(), c.session());
-    c.replyTo().tell(refusal.orElseGet(() -> shared.find(c)));
+    c.replyTo().tell(refusal.orElseGet(() -> conflict(c)));
+  }
+
+  private Result<List<Lock>> conflict(VolumeCommand.FindLock c) {
+    makeWay(c.inode(), c.session(), List.of(c.wanted()));
+    if (!isBlocked(c.inode(), c.session())) {
+      return shared.find(c);
+    }
+    return sessions.awaitsSilent(c.inode(), otherClaimants(c.inode(), c.session()))
+        ? Result.ok(List.of(new Lock(c.wanted().owner(), 0, true, 0, Long.MAX_VALUE, 0)))
+        : Result.failed(Errno.EAGAIN, "another client has yet to report its locks");
   }
 
   /** Who has not told by now has no locks. */
   void graceOver() {
-    shared.settle(lockers.keySet());
+    shared.settle();
   }
 
   // ---- clients come and go
@@ -253,27 +345,27 @@ final class LockClaims {
    * is asked for what it has, as soon as any of them wants to know.
    */
   void reopened(long inode, ActorRef<SessionEvent> session, boolean shares) {
-    Locker locker = new Locker(session, shares);
-    if (lockers.putIfAbsent(inode, locker) != null && !isLocker(inode, session)) {
-      heirs.put(inode, locker);
-    }
-    shared.unsettle(inode);
-    notes.add(inode, noted -> {}); // there is one, unless an earlier version wrote none
+    noted(inode, session, noted -> {}); // it is, unless an earlier version granted the claim
+    suspend(inode);
+    addClaim(inode, session, shares);
   }
 
-  /** The session has given its last open of the file back. */
+  private void suspend(long inode) {
+    shared.suspend(inode).forEach(waiter -> wakeLater(inode, waiter));
+  }
+
+  /** The session's locks on the file are released, or replaced by a reservation. */
   void closed(long inode, ActorRef<SessionEvent> session) {
-    heirs.computeIfPresent(inode, (i, heir) -> heir.session().equals(session) ? null : heir);
-    boolean wasAlone = isLocker(inode, session);
-    boolean wasLast = shared.leave(inode, session);
-    if (wasAlone) {
-      lockers.remove(inode);
-      Locker heir = heirs.remove(inode);
-      if (heir != null) {
-        lockers.put(inode, heir);
-      }
+    if (!isLocked(inode)) {
+      return;
     }
-    if ((wasAlone || wasLast) && !isLocked(inode)) {
+    if (sessions.areLocksReserved(inode)) {
+      suspend(inode);
+    }
+    boolean wasAlone = removeClaim(inode, session);
+    boolean wasLast = shared.leave(inode, session);
+    boolean isKnownFree = wasLast || (wasAlone && !(isDurable(session) && mayBeLocked(inode)));
+    if (isKnownFree && !isLocked(inode)) {
       notes.remove(inode);
     }
     wakeAsking(inode);
@@ -281,13 +373,8 @@ final class LockClaims {
 
   /** The session has ended. */
   void forget(ActorRef<SessionEvent> session) {
-    List<Long> locked =
-        lockers.entrySet().stream()
-            .filter(e -> e.getValue().session().equals(session))
-            .map(Map.Entry::getKey)
-            .toList();
-    locked.forEach(inode -> closed(inode, session));
+    List<Long> claimed = claims.keySet().stream().filter(i -> hasClaim(i, session)).toList();
+    claimed.forEach(inode -> closed(inode, session));
     shared.filesOf(session).forEach(inode -> closed(inode, session));
-    heirs.values().removeIf(heir -> heir.session().equals(session));
   }
 }

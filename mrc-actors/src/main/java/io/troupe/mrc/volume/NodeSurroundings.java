@@ -9,12 +9,14 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.SyncedEnd;
+import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.Registry;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ThreadLocalRandom;
@@ -27,7 +29,7 @@ import org.apache.pekko.actor.typed.javadsl.ActorContext;
 record NodeSurroundings(
     ActorContext<VolumeCommand> context, PartitionId partition, Entities entities, Duration timeout)
     implements Surroundings {
-  /** A session has ended with all that it had open. */
+  /** A client's actor has stopped, or is unreachable. */
   record SessionGone(ActorRef<SessionEvent> session) implements VolumeCommand.Local {}
 
   /** Something that is to be done on the Volume's thread. */
@@ -110,6 +112,12 @@ record NodeSurroundings(
   public <T> CompletionStage<Result<T>> askFile(
       long inode, Function<ActorRef<Result<T>>, FileCommand> command) {
     return entities.askHere(file(inode), command, timeout);
+  }
+
+  @Override
+  public Optional<NodeProcess> process() {
+    return Optional.of(
+        new NodeProcess(Registry.get(context.getSystem()).self(), context.getSystem().startTime()));
   }
 
   @Override

@@ -9,6 +9,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -81,6 +82,20 @@ final class OpenCounts {
   boolean isOnlyOf(long inode, Optional<ActorRef<SessionEvent>> session) {
     OpenTable table = files.get(inode);
     return table == null || (session.isPresent() && table.isOnlyOf(session.get()));
+  }
+
+  boolean isHeldByAny(long inode, Predicate<ActorRef<SessionEvent>> which) {
+    OpenTable table = files.get(inode);
+    return table != null && table.isHeldByAny(which);
+  }
+
+  List<Long> filesOf(ActorRef<SessionEvent> session) {
+    return clients.containsKey(session)
+        ? files.entrySet().stream()
+            .filter(e -> e.getValue().holds(session))
+            .map(Map.Entry::getKey)
+            .toList()
+        : List.of();
   }
 
   /** The one of that name, if it has anything open. */
@@ -176,12 +191,11 @@ final class OpenCounts {
 
   /** The session has ended, and with it all its opens; returns what nobody has open since. */
   List<Long> forget(ActorRef<SessionEvent> session) {
-    Client client = clients.remove(session);
-    idle.remove(session);
+    Client client = clients.get(session);
     if (client == null) {
       return List.of();
     }
-    opens -= client.opens;
+    count(session, -client.opens); // its message numbers stay known, in case it returns
     List<Long> free = new ArrayList<>();
     files.forEach(
         (inode, table) -> {

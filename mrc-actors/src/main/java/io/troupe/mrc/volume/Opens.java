@@ -7,6 +7,7 @@ import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.session.SessionLease;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.CreatedFile;
 import io.troupe.actors.volume.FileDescription;
@@ -55,6 +56,7 @@ final class Opens implements Batches.Openers {
   private final Consumer<QueuedChange<?>> changes;
   private final Consumer<VolumeCommand.Asked> again;
   private final OpenCounts openCounts;
+  private final Sessions sessions;
   private final LockClaims locks;
   private final Grace grace = new Grace();
 
@@ -101,13 +103,52 @@ final class Opens implements Batches.Openers {
     this.changes = changes;
     this.again = again;
     this.openCounts = new OpenCounts(settings.maxOpens(), around::watch, around::unwatch);
+    this.sessions = new Sessions(partition, settings.sessions(), around, changes, new Counted());
     this.locks =
         new LockClaims(
             partition,
             isLocked -> new LockNotes(namespace, changes, isLocked),
             openCounts,
+            sessions,
             grace,
             this::entityMayKnow);
+  }
+
+  // ---- sessions
+
+  private final class Counted implements Sessions.Port {
+    @Override
+    public List<Long> openFiles(ActorRef<SessionEvent> actor) {
+      return openCounts.filesOf(actor);
+    }
+
+    @Override
+    public void drop(ActorRef<SessionEvent> actor) {
+      forget(actor);
+    }
+
+    @Override
+    public void dropLocks(long inode, ActorRef<SessionEvent> actor) {
+      locks.closed(inode, actor);
+    }
+
+    @Override
+    public void released(long inode) {
+      locks.wakeAsking(inode);
+      closed(inode);
+    }
+  }
+
+  void recoverSessions() {
+    sessions.recover(namespace.sessionFiles());
+  }
+
+  Result<SessionLease> renew(VolumeCommand.RenewSession c) {
+    return sessions.renew(c, incarnation.toldAt(clock.instant()), grace.isOver());
+  }
+
+  private boolean isHeld(long inode) {
+    return openCounts.holds(inode) || sessions.isReserved(inode);
   }
 
   // ---- opens and closes
@@ -171,6 +212,7 @@ final class Opens implements Batches.Openers {
 
   private void count(Attributes file, ActorRef<SessionEvent> session) {
     openCounts.open(file.inode(), session);
+    sessions.opened(file.inode(), session);
     if (file.nlink() == 0) {
       nameless.add(file.inode());
     }
@@ -210,6 +252,7 @@ final class Opens implements Batches.Openers {
   private void close(long inode, ActorRef<SessionEvent> session) {
     if (openCounts.close(inode, session)) {
       if (openCounts.opens(inode, session) == 0) {
+        sessions.closed(inode, session);
         locks.closed(inode, session);
       }
       closed(inode);
@@ -219,19 +262,23 @@ final class Opens implements Batches.Openers {
   }
 
   private void closed(long inode) {
-    if (!openCounts.holds(inode) && nameless.remove(inode)) {
+    if (!isHeld(inode) && nameless.remove(inode)) {
       unlinked(inode);
     }
   }
 
   Result<Done> end(String session) {
+    sessions.end(session);
     openCounts.session(session).ifPresent(this::forget);
     return Result.ok(Done.DONE);
   }
 
+  /** The actor is gone. A durable session outlives it. */
   void forget(ActorRef<SessionEvent> session) {
-    locks.forget(session);
-    openCounts.forget(session).forEach(this::closed);
+    if (sessions.epoch(session) == 0) {
+      locks.forget(session);
+      openCounts.forget(session).forEach(this::closed);
+    }
   }
 
   /**
@@ -240,19 +287,31 @@ final class Opens implements Batches.Openers {
    */
   long writtenBytes(VolumeCommand.BeginTruncate c) {
     long inode = c.inode();
-    if (!hasNoOtherOpener(inode, c.session())) {
+    if (!hasNoOtherOpener(inode, c.session())
+        || !openCounts.isOnlyOf(inode, c.session())
+        || sessions.isReserved(inode)) {
       return Long.MAX_VALUE;
     }
     truncating.add(inode);
     return c.session().isPresent() ? c.writtenBytes() : 0;
   }
 
-  /** Whether it is certain that no session has the file open except that one, if any. */
+  /** Whether it is certain that no session has the file open except that one and silent ones. */
   boolean hasNoOtherOpener(long inode, Optional<ActorRef<SessionEvent>> session) {
-    return grace.isOver()
-        && !entityMayKnow(inode)
-        && !creating.contains(inode)
-        && openCounts.isOnlyOf(inode, session);
+    return !entityMayKnow(inode) && !mayBeInUse(inode, session);
+  }
+
+  /**
+   * As {@link #mayBeOpen}, without one session and the silent ones, which may be dead for hours.
+   */
+  boolean mayBeInUse(long inode, Optional<ActorRef<SessionEvent>> except) {
+    return !grace.isOver()
+        || creating.contains(inode)
+        || handing.contains(inode)
+        || sessions.isReservedForActive(inode, except)
+        || (!openCounts.isOnlyOf(inode, except)
+            && openCounts.isHeldByAny(
+                inode, s -> !except.equals(Optional.of(s)) && !sessions.isSilent(s)));
   }
 
   // ---- creates that open what they create
@@ -292,10 +351,7 @@ final class Opens implements Batches.Openers {
         return;
       }
       attempts.countsOpen(id);
-      openCounts.open(inode, c.opener().get());
-      if (created.file().attributes().nlink() == 0) {
-        nameless.add(inode);
-      }
+      count(created.file().attributes(), c.opener().get());
     }
     recalled.execute(() -> c.replyTo().tell(result));
   }
@@ -344,10 +400,7 @@ final class Opens implements Batches.Openers {
           && openCounts.opens(inode, c.session())
               == 0 // it asks for no other before this is answered
           && namespace.attributes(inode) instanceof Result.Ok<Attributes>(Attributes a)) {
-        openCounts.open(inode, c.session());
-        if (a.nlink() == 0) {
-          nameless.add(inode);
-        }
+        count(a, c.session());
       }
     }
   }
@@ -366,10 +419,7 @@ final class Opens implements Batches.Openers {
 
   @Override
   public boolean mayBeOpen(long inode) {
-    return !grace.isOver()
-        || openCounts.holds(inode)
-        || creating.contains(inode)
-        || handing.contains(inode);
+    return !grace.isOver() || isHeld(inode) || creating.contains(inode) || handing.contains(inode);
   }
 
   /** These files go when the batch under way is durable. */
@@ -394,7 +444,7 @@ final class Opens implements Batches.Openers {
       if (!entityMayKnow(inode)) {
         grace.spare(inode);
       }
-    } else if (openCounts.holds(inode)) {
+    } else if (isHeld(inode)) {
       nameless.add(inode);
     } else if (entityMayKnow(inode)) {
       around.tellFile(inode, new FileCommand.Unlinked());
@@ -407,13 +457,12 @@ final class Opens implements Batches.Openers {
   private void release(long inode) {
     changes.accept(
         QueuedChange.<Done>reclaiming(
-            n -> openCounts.holds(inode) ? Result.ok(Done.DONE) : n.releaseOrphan(inode),
-            result -> {}));
+            n -> isHeld(inode) ? Result.ok(Done.DONE) : n.releaseOrphan(inode), result -> {}));
   }
 
   /** Whether a file without a name may go as far as is known here. */
   boolean mayGo(long inode) {
-    return grace.isOver() && !openCounts.holds(inode);
+    return grace.isOver() && !isHeld(inode);
   }
 
   /** A file without a name is still there: perhaps its entity has not heard of it. */
@@ -455,7 +504,7 @@ final class Opens implements Batches.Openers {
 
   /** Is done when the files' entities have taken what they are to count. */
   CompletionStage<Result<Done>> reopen(VolumeCommand.Reopen c) {
-    if (!c.incarnation().equals(incarnation)) {
+    if (!c.incarnation().equals(incarnation) || c.epoch() != sessions.epoch(c.session())) {
       return CompletableFuture.completedFuture(begunAnew());
     }
     if (c.files().size() > VolumeCommand.MAX_REOPENED) {
@@ -491,6 +540,7 @@ final class Opens implements Batches.Openers {
       // opens stays until the session ends, and keeps no more than a file without a name.
       if (!entityMayKnow(inode) || open.locks()) {
         openCounts.atLeast(inode, session, open.opens());
+        sessions.opened(inode, session);
         if (open.locks()) {
           locks.reopened(inode, session, open.shares());
         }
@@ -529,7 +579,7 @@ final class Opens implements Batches.Openers {
         QueuedChange.<Done>reclaiming(
             n -> {
               for (long inode : some) {
-                if (openCounts.holds(inode)) {
+                if (isHeld(inode)) {
                   open.add(inode);
                 } else if (grace.spares(inode)) {
                   n.releaseOrphan(inode);

@@ -149,7 +149,8 @@ final class ServedPartition {
     this.lending =
         new Lending(partition, directories.partitions(), namespace.quotas(), around, this::change);
     // The size of a closed file may still be in the backlog of the mount that holds it.
-    LongPredicate mayGrow = inode -> opens.mayBeOpen(inode) || grants().isHeldAlone(inode);
+    LongPredicate mayGrow =
+        inode -> opens.mayBeInUse(inode, Optional.empty()) || grants().isHeldAlone(inode);
     this.quotas = new Quotas(partition, namespace.quotas(), lending, mayGrow, around, this::change);
     this.handOvers =
         new HandOvers(
@@ -179,6 +180,7 @@ final class ServedPartition {
             lending,
             watchers::wake,
             disk);
+    batches.whenCertain(() -> unasked(opens::recoverSessions), Optional.empty());
     batches.whenCertain(() -> unasked(delegating::begin), Optional.empty());
     batches.whenCertain(() -> unasked(quotas::begin), Optional.empty());
   }
@@ -307,6 +309,7 @@ final class ServedPartition {
       case VolumeCommand.OpenFile c -> open(c, Optional.empty(), command);
       case VolumeCommand.OpenFiles c -> openAll(c, Optional.empty());
       case VolumeCommand.CloseFiles c -> c.replyTo().tell(opens.close(c));
+      case VolumeCommand.RenewSession c -> c.replyTo().tell(opens.renew(c));
       case VolumeCommand.EndSession c -> c.replyTo().tell(opens.end(c.session()));
       case VolumeCommand.ClaimLocks c -> opens.locks().claim(c, c.replyTo()::tell);
       case VolumeCommand.TellLocks c -> opens.tellLocks(c);

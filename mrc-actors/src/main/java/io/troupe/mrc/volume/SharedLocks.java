@@ -18,6 +18,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -71,22 +72,24 @@ final class SharedLocks {
     }
 
     /** Until it tells so it may not know that it got a weaker lock than it had. */
-    List<Lock> all() {
+    FileLocks<Client> all() {
       FileLocks<Client> all = new FileLocks<>();
       held.forEach(all::put);
       granted.values().forEach(all::add);
-      return all.held();
+      return all;
+    }
+
+    boolean excludesAny(List<Lock> wanted) {
+      FileLocks<Client> all = all();
+      return wanted.stream().anyMatch(lock -> all.conflict(lock.of(0)).isPresent());
     }
   }
 
   private static final class SharedFile {
-    final Map<ActorRef<SessionEvent>, Client> clients = new HashMap<>();
+    final Map<ActorRef<SessionEvent>, Client> clients = new LinkedHashMap<>();
 
     /** All have told that may have had locks before this file was heard of. */
     boolean isSettled;
-
-    /** Somebody has told that he has what was somebody else's by then. */
-    boolean isDisputed;
   }
 
   /**
@@ -117,14 +120,21 @@ final class SharedLocks {
     return files.containsKey(inode);
   }
 
+  boolean has(long inode, ActorRef<SessionEvent> session) {
+    SharedFile file = files.get(inode);
+    return file != null && file.clients.containsKey(session);
+  }
+
   /**
    * A client tells.
    *
-   * @param isSettled whether nobody else may have locks of the file that he has not told of
+   * @param isSettled no unknown client can still report locks from before the Volume began
+   * @param isBlocked a known client has locks that it has not reported
    * @param before number of what it told last, of any file: it may have closed this one since
    * @param name the client's, in all files
    */
-  Result<LocksTold> tell(VolumeCommand.TellLocks c, boolean isSettled, long before, long name) {
+  Result<LocksTold> tell(
+      VolumeCommand.TellLocks c, boolean isSettled, boolean isBlocked, long before, long name) {
     if (c.held().size() > MOST_HELD || c.wishes().size() > VolumeCommand.MAX_LOCKS) {
       return Result.failed(Errno.ENOLCK, "more than " + VolumeCommand.MAX_LOCKS + " locks");
     }
@@ -140,40 +150,24 @@ final class SharedLocks {
     file.isSettled |= isSettled || !rules.contains(Rule.WAIT_FOR_ALL);
     Map<Long, LockWish> wishes = new LinkedHashMap<>();
     c.wishes().forEach(w -> wishes.put(w.number(), w));
-    takeOver(c, file, client, wishes);
-    return Result.ok(file.isSettled ? answer(c, file, client, wishes) : LocksTold.UNSETTLED);
+    takeOver(c, client, wishes);
+    return Result.ok(
+        file.isSettled && !isBlocked ? answer(c, file, client, wishes) : LocksTold.UNSETTLED);
   }
 
   /** What the client has given back, and does not want any more, is free for others. */
-  private void takeOver(
-      VolumeCommand.TellLocks c, SharedFile file, Client client, Map<Long, LockWish> wishes) {
+  private void takeOver(VolumeCommand.TellLocks c, Client client, Map<Long, LockWish> wishes) {
     client
         .granted
         .keySet()
         .retainAll(rules.contains(Rule.KEEP_GRANTED) ? wishes.keySet() : Set.of());
     client.waiting.retainAll(wishes.keySet());
     client.held = c.held().stream().map(l -> l.of(client.name)).toList();
-    put(c.inode(), file, client.name, client.all());
+    table.replace(c.inode(), client.name, client.all().held());
     List<Ticket> unused =
         table.giveUp(
             c.inode(), t -> t.session().equals(c.session()) && !wishes.containsKey(t.wish()));
     table.grant(c.inode());
-  }
-
-  /**
-   * A client has these locks. One that was given up and comes back tells of some that others got
-   * meanwhile: with the last of those who think that they have a lock it is free.
-   */
-  private void put(long inode, SharedFile file, long name, List<Lock> held) {
-    boolean wasDisputed = file.isDisputed;
-    file.isDisputed = !table.replace(inode, name, held);
-    if (wasDisputed) {
-      for (Client other : file.clients.values()) {
-        if (other.name != name) {
-          file.isDisputed |= !table.replace(inode, other.name, other.all());
-        }
-      }
-    }
   }
 
   private LocksTold answer(
@@ -256,23 +250,32 @@ final class SharedLocks {
             .orElse(List.of()));
   }
 
-  /** Somebody has still to tell what he has of a file. */
-  void unsettle(long inode) {
+  /** Grants nothing to the waiters of a file until they ask again; returns their clients. */
+  List<ActorRef<SessionEvent>> suspend(long inode) {
     SharedFile file = files.get(inode);
     if (file != null) {
-      file.isSettled = false;
+      file.clients.values().forEach(client -> client.waiting.clear());
     }
+    return table.giveUp(inode, t -> true).stream().map(Ticket::session).toList();
   }
 
-  /**
-   * Nobody has anything to tell any more that he had before the partition began.
-   *
-   * @param except files of which somebody has
-   */
-  void settle(Set<Long> except) {
+  /** Those of the candidates whose locks conflict with a lock that another client wants. */
+  List<ActorRef<SessionEvent>> conflicting(
+      long inode, List<Lock> wanted, Predicate<ActorRef<SessionEvent>> isCandidate) {
+    SharedFile file = files.get(inode);
+    return file == null
+        ? List.of()
+        : file.clients.entrySet().stream()
+            .filter(e -> isCandidate.test(e.getKey()) && e.getValue().excludesAny(wanted))
+            .map(Map.Entry::getKey)
+            .toList();
+  }
+
+  /** Nobody has anything to tell any more that he had before the partition began. */
+  void settle() {
     files.forEach(
         (inode, file) -> {
-          if (!file.isSettled && !except.contains(inode)) {
+          if (!file.isSettled) {
             file.isSettled = true;
             file.clients.keySet().forEach(session -> wake.accept(inode, session));
           }
@@ -290,7 +293,7 @@ final class SharedLocks {
     if (file == null || client == null) {
       return false;
     }
-    put(inode, file, client.name, List.of());
+    table.replace(inode, client.name, List.of());
     List<Ticket> unused = table.giveUp(inode, t -> t.session().equals(session));
     table.grant(inode);
     if (file.clients.isEmpty()) {

@@ -4,9 +4,11 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.replica.SyncedEnd;
+import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.VolumeCommand;
 import java.time.Duration;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -45,6 +47,11 @@ interface Surroundings extends Names.Others {
   void askSyncedEnd(OsdId osd, long inode, Consumer<Result<SyncedEnd>> answer);
 
   long random();
+
+  /** The process that serves the partition; empty if no client can run in it. */
+  default Optional<NodeProcess> process() {
+    return Optional.empty();
+  }
 
   /** For answers that nobody waits for. */
   <T> ActorRef<T> nobody();

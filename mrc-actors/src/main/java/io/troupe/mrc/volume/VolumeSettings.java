@@ -30,7 +30,8 @@ public record VolumeSettings(
     int maxActiveFiles,
     MetadataDurability durability,
     Duration reopenGrace,
-    Duration claimTimeout) {
+    Duration claimTimeout,
+    SessionSettings sessions) {
   private static final Duration CLAIM_TIMEOUT = Duration.ofSeconds(30);
 
   /** The term of a delegation. */
@@ -65,7 +66,8 @@ public record VolumeSettings(
         maxActiveFiles,
         durability,
         GRACE,
-        CLAIM_TIMEOUT);
+        CLAIM_TIMEOUT,
+        SessionSettings.DEFAULT);
   }
 
   /** Where each change is on the disk before it is acknowledged. */
@@ -125,7 +127,8 @@ public record VolumeSettings(
         c.getInt("max-active-files"),
         MetadataDurability.of(c),
         grace,
-        claimTimeout(troupe));
+        claimTimeout(troupe),
+        SessionSettings.of(c));
   }
 
   /** A waiting call needs time left for a failover and for its own work. */

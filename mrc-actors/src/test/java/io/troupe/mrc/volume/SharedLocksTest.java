@@ -42,6 +42,7 @@ final class SharedLocksTest {
             new PartitionId(new VolumeId(new UUID(0, 1)), 0),
             isLocked -> new Notes(),
             opens,
+            new NoSessions(),
             grace,
             inode -> false);
   }

@@ -17,6 +17,7 @@ final class VolumeSettingsTest {
             max-batch = 256, max-pending = 100, max-opens = 100, reap-at-once = 64
             reap-interval = 10s, lease-duration = 3s, request-timeout = 5s
             max-active-volumes = 10, max-active-files = 10, reopen-grace = 15s, claim-timeout = 30s
+            lock-grace = 60s, session-timeout = 12h
           }
           gateway { metadata-timeout = 60s, report-interval = 1s, metadata-attempt = 2s }
           """);
@@ -46,5 +47,14 @@ final class VolumeSettingsTest {
     assertThatIllegalArgumentException()
         .isThrownBy(() -> with("gateway.report-interval = 7s"))
         .withMessageContaining("18000 ms");
+  }
+
+  @Test
+  void theLockGraceEndsBeforeTheSession() {
+    assertThat(with("").sessions()).isEqualTo(SessionSettings.DEFAULT);
+    assertThatIllegalArgumentException().isThrownBy(() -> with("mrc.lock-grace = 1s"));
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> with("mrc.session-timeout = 59s"))
+        .withMessageContaining("troupe.mrc.session-timeout");
   }
 }

@@ -4,6 +4,7 @@ import static io.troupe.node.it.NodeHost.OWN_PROCESS;
 import static io.troupe.node.it.NodeHost.TEST_JVM;
 import static io.troupe.node.it.RawGuest.get;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.access.Rights;
@@ -73,24 +74,23 @@ final class GuestsInTroubleTest {
   }
 
   @Test
-  void aGuestKeepsItsFilesAndLocksThroughARestartAndASleep() throws Exception {
+  void aSleepingGuestKeepsItsFilesAndLosesOnlyTheLockThatIsWanted() throws Exception {
     try (Teams teams = new Teams(dir, OWN_PROCESS)) {
       Path key = teams.key("team", "--volume home:/a");
       Path one = teams.mount(key);
       TroupeProcess sleeper = teams.lastMounted();
       Path other = teams.mount(key);
-      try (FileChannel file =
-          FileChannel.open(
-              one.resolve("open"),
-              StandardOpenOption.CREATE,
-              StandardOpenOption.READ,
-              StandardOpenOption.WRITE)) {
+      try (FileChannel file = create(one.resolve("open"));
+          FileChannel unwanted = create(one.resolve("unwanted"));
+          FileChannel unlinked = create(one.resolve("unlinked"))) {
+        assertThat(unwanted.lock().isValid()).isTrue();
+        Files.delete(other.resolve("unlinked"));
         assertThat(file.lock().isValid()).isTrue();
         assertThat(file.write(ByteBuffer.wrap(new byte[] {1}))).isOne();
         file.force(true);
 
         teams.head.kill();
-        teams.cluster.startHead(TEST_JVM, "is running", "");
+        teams.cluster.startHead(TEST_JVM, "is running", "-Dtroupe.mrc.lock-grace=15s");
         assertThat(file.write(ByteBuffer.wrap(new byte[] {2}))).isOne();
         file.force(true);
         assertThat(isLocked(other.resolve("open"))).isTrue();
@@ -98,15 +98,23 @@ final class GuestsInTroubleTest {
         sleeper.stop();
         Eventually.holds("it is given up", Teams.LIMIT, () -> !isLocked(other.resolve("open")));
         sleeper.goOn();
-        Eventually.holds(
-            "it has told what is open",
-            Teams.LIMIT,
-            () -> sleeper.output().contains("event=connected-anew"));
-        assertThat(file.write(ByteBuffer.wrap(new byte[] {3}))).isOne();
+
+        assertThatIOException().isThrownBy(() -> file.write(ByteBuffer.wrap(new byte[] {3})));
+        assertThatIOException().isThrownBy(() -> file.force(true));
+        for (FileChannel kept : List.of(unwanted, unlinked)) {
+          assertThat(kept.write(ByteBuffer.wrap(new byte[] {3}))).isOne();
+          kept.force(true);
+        }
+        assertThat(isLocked(other.resolve("unwanted"))).isTrue();
       }
 
-      assertThat(Files.readAllBytes(other.resolve("open"))).containsExactly(1, 2, 3);
+      assertThat(Files.readAllBytes(other.resolve("open"))).containsExactly(1, 2);
     }
+  }
+
+  private static FileChannel create(Path path) throws IOException {
+    return FileChannel.open(
+        path, StandardOpenOption.CREATE, StandardOpenOption.READ, StandardOpenOption.WRITE);
   }
 
   private static boolean isLocked(Path path) throws IOException {

@@ -21,7 +21,6 @@ import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -85,8 +84,7 @@ final class SecondMountTest {
   }
 
   private static boolean isGivenUp(TroupeProcess cluster) {
-    // "Quarantine … ignored" where the client had not answered a heartbeat yet.
-    return cluster.output().toLowerCase(Locale.ROOT).contains("quarantine");
+    return cluster.output().contains("event=client-silent");
   }
 
   private static FileChannel open(Path file) throws IOException {

@@ -3,6 +3,7 @@ package io.troupe.gateway.fs;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.VolumeId;
+import io.troupe.actors.locks.Lock;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.gateway.content.KeptMemory;
@@ -64,6 +65,10 @@ final class SimMount implements OuterCache {
   final int number;
   final Kind kind;
   final SimLink link;
+
+  /** By inode, the locks that the next process inherits. */
+  final Map<Long, List<Lock>> locks = new LinkedHashMap<>();
+
   private final ClusterSim cluster;
   private final SimEvents events;
   private final List<Request<?>> requests = new ArrayList<>();
@@ -331,6 +336,11 @@ final class SimMount implements OuterCache {
 
   // ---- faults
 
+  /** Sending a request to the MRC throws until then. */
+  void throwUntil(long nanos) {
+    server.ports.throwsUntilNanos = nanos;
+  }
+
   void pauseUntil(long nanos) {
     server.ports.pauseUntil(nanos);
   }
@@ -342,6 +352,15 @@ final class SimMount implements OuterCache {
 
   /** Kills the process, or its successor. Another one takes over within that time. */
   void kill(int millis) {
+    kill(takeOver -> within(millis, takeOver));
+  }
+
+  /** The same with an exact delay. */
+  void killFor(Duration time) {
+    kill(takeOver -> events.after(time, takeOver));
+  }
+
+  private void kill(Consumer<Runnable> later) {
     int kill = ++kills;
     attributes.clear();
     server.die();
@@ -350,8 +369,7 @@ final class SimMount implements OuterCache {
     }
     Client killed = successor == null ? server : successor;
     successor = null;
-    within(
-        millis,
+    later.accept(
         () -> {
           if (kill == kills) {
             killed.ports.disconnect();
@@ -374,7 +392,7 @@ final class SimMount implements OuterCache {
         };
     var unused =
         next.succession()
-            .takeOverAsync(server.succession().identity(), List.copyOf(handles.values()), Map.of())
+            .takeOverAsync(server.succession().identity(), List.copyOf(handles.values()), locks)
             .whenComplete(
                 (result, failure) ->
                     next.ports.soon(
@@ -414,6 +432,7 @@ final class SimMount implements OuterCache {
     successor = null;
     requests.clear();
     handles.clear();
+    locks.clear();
     attributes.clear();
     shelf = new MemoryShelf();
     journals = new MemoryJournals();

@@ -50,6 +50,8 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
   /** Runs when the process asks the MRC to end a term. */
   Runnable beforeEndTerm = () -> {};
 
+  long throwsUntilNanos;
+
   private boolean isAlive = true;
   private boolean isConnected = true;
   private long pausedUntilNanos;
@@ -139,6 +141,9 @@ final class SimPorts extends NoCluster implements ObjectIo, Timer {
   @Override
   public <T> CompletionStage<Result<T>> askVolume(
       PartitionId partition, Function<ActorRef<Result<T>>, VolumeCommand> command) {
+    if (nanos() < throwsUntilNanos) {
+      throw new IllegalStateException("the request cannot be serialized");
+    }
     CompletableFuture<Result<T>> answer = answerWithin(VOLUME_TIMEOUT, Errno.EAGAIN);
     VolumeCommand.Asked made = (VolumeCommand.Asked) command.apply(replyTo(answer));
     VolumeCommand.Asked asked = cluster.scenario.holdsLittle() ? SimMrc.withLittleRoom(made) : made;

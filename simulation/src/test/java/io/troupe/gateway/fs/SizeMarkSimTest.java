@@ -125,13 +125,14 @@ final class SizeMarkSimTest {
   }
 
   @Test
-  void fiftyFsyncsCostTheMrcAtMostOnePeriodicReport() throws IOException {
+  void fiftyFsyncsCostTheMrcOnlyAFewCommits() throws IOException {
     Run run = marked();
     int before = run.cluster.mrc.commits();
 
     run.appendAndSync(50); // some of these fill an object
 
-    assertThat(run.cluster.mrc.commits() - before).isLessThanOrEqualTo(1);
+    // One periodic report, and two for a new mark if a write was sent just ahead of its fsync.
+    assertThat(run.cluster.mrc.commits() - before).isLessThanOrEqualTo(3);
   }
 
   @Test

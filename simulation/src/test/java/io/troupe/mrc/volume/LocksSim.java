@@ -44,7 +44,7 @@ import org.jspecify.annotations.Nullable;
  * Three clients with two programs each that lock parts of two files, and the MRC that tells whose
  * the locks are where several want some: what the product runs, one step at a time on one thread.
  * Messages take their time, get lost, come late and twice; the MRC begins anew, and clients go on
- * under another session.
+ * under another session, as those without a durable one do.
  */
 final class LocksSim {
   private static final VolumeId VOLUME = new VolumeId(new UUID(0, 1));
@@ -158,7 +158,13 @@ final class LocksSim {
     private final OpenCounts opens = new OpenCounts(1000, s -> {}, s -> {});
     private final LockClaims claims =
         new LockClaims(
-            new PartitionId(VOLUME, 0), this::notes, opens, grace, inode -> false, rules);
+            new PartitionId(VOLUME, 0),
+            this::notes,
+            opens,
+            new NoSessions(),
+            grace,
+            inode -> false,
+            rules);
     private final int number = ++begins;
 
     private LockClaims.Notes notes(LongPredicate isLocked) {

@@ -11,11 +11,13 @@ import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.FileId;
+import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.SyncedEnd;
+import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.Incarnation;
@@ -42,12 +44,14 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.jspecify.annotations.Nullable;
 
@@ -103,7 +107,9 @@ public final class SimMrc {
   /** Between a term and the longest outage of a mount, so that some wait and some are evicted. */
   private VolumeSettings settings = settings(Duration.ofMillis(4_500));
 
+  private UnaryOperator<VolumeCommand.Asked> rewrite = UnaryOperator.identity();
   private int syncedBatches;
+  private int starts;
   private boolean hasServed;
   private @Nullable Server server;
 
@@ -136,7 +142,8 @@ public final class SimMrc {
         10,
         MetadataDurability.ALWAYS,
         Duration.ofSeconds(15),
-        claimTimeout);
+        claimTimeout,
+        SessionSettings.DEFAULT);
   }
 
   /** Applies from the next start on. */
@@ -182,6 +189,11 @@ public final class SimMrc {
         : command;
   }
 
+  /** Changes each later request on arrival, to disable a rule of the protocol. */
+  public void rewriteRequests(UnaryOperator<VolumeCommand.Asked> how) {
+    rewrite = how;
+  }
+
   /** The batches in the log. */
   public int commits() {
     return log.size();
@@ -201,7 +213,7 @@ public final class SimMrc {
       if (command instanceof VolumeCommand.RenewTerm c) {
         holders.add(c.holder());
       }
-      server.served.ask(refusals.watch(command));
+      server.served.ask(refusals.watch(rewrite.apply(command)));
     }
   }
 
@@ -225,7 +237,13 @@ public final class SimMrc {
     return server != null;
   }
 
+  /** The current run of the MRC's node. */
+  public NodeProcess process() {
+    return new NodeProcess(new NodeId(new UUID(2, 2)), starts);
+  }
+
   public void start() {
+    starts++;
     server = new Server();
     server.begin();
     hasServed = true;
@@ -407,6 +425,11 @@ public final class SimMrc {
       after(
           SizeRecovery.BLOCKS_FOR.minusMillis(1),
           () -> namespace.sizeMark(inode).ifPresent(mark -> cluster.sizeRecoveryIsLate(inode)));
+    }
+
+    @Override
+    public Optional<NodeProcess> process() {
+      return Optional.of(SimMrc.this.process());
     }
 
     @Override

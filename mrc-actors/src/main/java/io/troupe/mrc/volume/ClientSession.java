@@ -1,0 +1,88 @@
+package io.troupe.mrc.volume;
+
+import io.troupe.actors.session.NodeProcess;
+import io.troupe.actors.session.SessionEvent;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.UUID;
+import org.apache.pekko.actor.typed.ActorRef;
+
+/** What one partition knows of a durable session; {@link Sessions} has the rules. */
+final class ClientSession {
+  /** The intent to have a lock record; a new instance for each time that it is wanted. */
+  static final class LockRecord {
+    boolean isStored;
+  }
+
+  final UUID id;
+  final Optional<NodeProcess> host;
+
+  /** Open files that have no record yet, with the tick of their open, oldest first. */
+  final SequencedMap<Long, Long> young = new LinkedHashMap<>();
+
+  /** Files that are to have a record. */
+  final Set<Long> recorded = new HashSet<>();
+
+  /** Those of them on which the session may have locks. */
+  final Map<Long, LockRecord> locked = new HashMap<>();
+
+  /** Files whose record has to be written or deleted. */
+  final Set<Long> dirty = new LinkedHashSet<>();
+
+  /** Under which the opens and locks are counted. */
+  Optional<ActorRef<SessionEvent>> actor = Optional.empty();
+
+  long epoch;
+  long renewedTick;
+  int writesInFlight;
+
+  /** The client has reported all its state since it was attached. */
+  boolean hasReported;
+
+  /** See {@link io.troupe.actors.session.SessionLease#isLate}. */
+  boolean isLate;
+
+  ClientSession(UUID id, Optional<NodeProcess> host, long tick) {
+    this.id = id;
+    this.host = host;
+    this.renewedTick = tick;
+  }
+
+  boolean isAttachedTo(ActorRef<SessionEvent> other) {
+    return actor.isPresent() && actor.get().equals(other);
+  }
+
+  void record(long inode) {
+    young.remove(inode);
+    if (recorded.add(inode)) {
+      dirty.add(inode);
+    }
+  }
+
+  void unrecord(long inode) {
+    young.remove(inode);
+    locked.remove(inode);
+    if (recorded.remove(inode)) {
+      dirty.add(inode);
+    }
+  }
+
+  /** Returns whether the file had a lock record. */
+  boolean unlock(long inode) {
+    boolean wasLocked = locked.remove(inode) != null;
+    if (wasLocked) {
+      dirty.add(inode);
+    }
+    return wasLocked;
+  }
+
+  boolean isEmpty() {
+    return young.isEmpty() && recorded.isEmpty() && dirty.isEmpty() && writesInFlight == 0;
+  }
+}
