@@ -92,9 +92,11 @@ record TokenCheck(
     if (claims.getAudience().stream().noneMatch(audience::equals)) {
       return refused("is not for the audience " + audience);
     }
-    Optional<String> otherClient =
-        firstClaim(claims, "azp", "client_id")
-            .filter(client -> !client.equals(audience) && !clients.contains(client));
+    Optional<String> client = firstClaim(claims, "azp", "client_id");
+if (client.isEmpty() && !claims.getAudience().stream().allMatch(this::isTrusted)) {
+ return refused("has several audiences and no claim azp; list the other audiences in" + " troupe.login.openid.clients if you trust them");
+}
+Optional<String> otherClient = client.filter(name -> !isTrusted(name));
     if (claims.getAudience().size() > 1 && otherClient.isPresent()) {
       return refused(
           "was issued to the application %s, which is not in troupe.login.openid.clients"
@@ -118,7 +120,11 @@ record TokenCheck(
         : refused("has no claim " + claim);
   }
 
-  /** Microsoft Entra sends the optional claim xms_edov instead of the standard one. */
+  private boolean isTrusted(String application) {
+return audience.equals(application) || clients.stream().anyMatch(c -> c.equals(application));
+}
+
+/** Microsoft Entra sends the optional claim xms_edov instead of the standard one. */
   private static boolean isEmailVerified(JWTClaimsSet claims) {
     return firstClaim(claims, "email_verified", "xms_edov").orElse("").matches("true|1");
   }
