@@ -1,5 +1,6 @@
 package io.troupe.gateway.watch;
 
+import io.troupe.actors.fs.NameText;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -11,9 +12,17 @@ import java.util.Optional;
  * @param from of what was {@link Kind#MOVED}
  * @param time by the clock of the MRC
  * @param cursor who watches from it hears of all that follows this change
+ * @param exactPath the path without loss, as {@link NameText#decode} represents it
+ * @param exactFrom the previous path in the same form
  */
 public record FileChange(
-    Kind kind, String path, Optional<String> from, long inode, Instant time, String cursor) {
+    Kind kind, String path, Optional<String> from, long inode, Instant time, String cursor, String exactPath, Optional<String> exactFrom) {
+
+/** Takes the exact paths, and derives those with replacement characters. */
+public FileChange(Kind kind, String path, Optional<String> from, long inode, Instant time, String cursor) {
+this(kind, NameText.replaceInvalid(path), from.map(NameText::replaceInvalid), inode, time, cursor, path, from);
+}
+
   /** What has happened. */
   public enum Kind {
     /**

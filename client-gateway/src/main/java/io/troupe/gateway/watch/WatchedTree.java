@@ -1,5 +1,6 @@
 package io.troupe.gateway.watch;
 
+import io.troupe.actors.fs.NameText;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.fs.Name;
@@ -90,11 +91,11 @@ final class WatchedTree {
 
   /** Of a name in a directory that it has. */
   String path(long directory, Name name) {
-    Deque<String> parts = new ArrayDeque<>(List.of(name.toString()));
+    Deque<String> parts = new ArrayDeque<>(List.of(NameText.decode(name.bytes())));
     Set<Long> passed = new HashSet<>(); // moves between partitions may be told out of order
     for (long at = directory; at != root && passed.add(at); ) {
       Place place = Objects.requireNonNull(places.get(at)).getLast();
-      parts.push(place.name().toString());
+      parts.push(NameText.decode(place.name().bytes()));
       at = place.directory();
     }
     return String.join("/", parts);

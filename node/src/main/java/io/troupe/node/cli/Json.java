@@ -25,11 +25,7 @@ final class Json {
    * a path that is not UTF-8 gets replacement characters, and a second field has its exact form.
    */
   static void putPath(Map<String, Object> object, String key, String path) {
-    int[] codePoints =
-        path.codePoints()
-            .map(c -> Character.getType(c) == Character.SURROGATE ? 0xFFFD : c)
-            .toArray();
-    String valid = new String(codePoints, 0, codePoints.length);
+    String valid = NameText.replaceInvalid(path);
     object.put(key, valid);
     if (!valid.equals(path)) {
       object.put(key + "Escaped", NameText.escape(path));

@@ -1,5 +1,6 @@
 package io.troupe.node.cli;
 
+import io.troupe.actors.fs.NameText;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.gateway.client.TroupeWatch;
@@ -87,18 +88,23 @@ final class WatchCommand implements Callable<Integer> {
     return name.isEmpty() ? path.toString() : path + "/" + name;
   }
 
-  private String line(FileChange change) {
+  /** Scripts rely on backslashes staying as they are in a path that is valid UTF-8. */
+private static String printable(String path) {
+return NameText.replaceInvalid(path).equals(path) ? path.replaceAll("\\p{Cntrl}", "?") : NameText.escape(path);
+}
+
+String line(FileChange change) {
     String names =
-        change.from().map(from -> below(from) + " -> ").orElse("") + below(change.path());
+        change.exactFrom().map(from -> printable(below(from)) + " -> ").orElse("") + printable(below(change.exactPath()));
     return "%s %-10s %s"
-        .formatted(change.cursor(), kind(change), names.replaceAll("\\p{Cntrl}", "?"));
+        .formatted(change.cursor(), kind(change), names);
   }
 
-  private String json(FileChange change) {
+  String json(FileChange change) {
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("kind", kind(change));
-    all.put("path", below(change.path()));
-    change.from().ifPresent(from -> all.put("from", below(from)));
+    Json.putPath(all, "path", below(change.exactPath()));
+    change.exactFrom().ifPresent(from -> Json.putPath(all, "from", below(from)));
     all.put("inode", change.inode());
     all.put("time", change.time().toString());
     all.put("cursor", change.cursor());

@@ -1,5 +1,7 @@
 package io.troupe.node.cli;
 
+import java.time.Instant;
+import io.troupe.gateway.watch.FileChange;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.audit.AuditEntry;
@@ -44,4 +46,13 @@ final class FileNamesTest {
     assertThat(NameText.quote("a\n\"\\")).isEqualTo("\"a\\x0a\\x22\\x5c\"");
     assertThat(NameText.escape(Character.toString(0x85))).isEqualTo("\\xc2\\x85");
   }
+
+@Test void watchKeepsInvalidBytes() {
+String path = NameText.decode(new byte[] {'x', (byte) 0xff});
+FileChange change = new FileChange(FileChange.Kind.MOVED, path, Optional.of("a\\b"), 2, Instant.EPOCH, "c");
+
+assertThat(change.path()).isEqualTo("x\uFFFD");
+assertThat(new WatchCommand().line(change)).endsWith("/a\\b -> /x\\xff");
+assertThat(new WatchCommand().json(change)).contains("\"pathEscaped\":\"/x\\\\xff\"").doesNotContain("fromEscaped");
+}
 }

@@ -1,5 +1,6 @@
 package io.troupe.gateway.watch;
 
+import io.troupe.actors.fs.NameText;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Result;
@@ -211,4 +212,16 @@ final class TreeWatchSimTest {
         .extracting(FileChange::kind)
         .containsExactly(FileChange.Kind.LOST);
   }
+
+@Test void reportsNamesThatAreNotUtf8WithoutLoss() throws InterruptedException {
+Volume volume = new Volume(1);
+long root = volume.directories.getFirst();
+TreeWatch watch = new TreeWatch(volume, root, Optional.empty());
+Name name = Name.of(new byte[] {(byte) 0xfe});
+
+long made = volume.commit(n -> n.makeDirectory(root, name, 0755, Caller.ROOT)).orThrow().inode();
+volume.commit(n -> n.makeDirectory(made, name, 0755, Caller.ROOT));
+
+assertThat(watch.next().stream().map(c -> NameText.escape(c.exactPath()))).containsExactly("\\xfe", "\\xfe/\\xfe");
+}
 }
