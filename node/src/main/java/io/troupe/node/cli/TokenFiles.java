@@ -30,15 +30,26 @@ final class TokenFiles {
     for (int i = 1; i < args.length; i++) {
       boolean isLoginString = args[0].equals("login") && !args[i - 1].startsWith("-");
       if (args[i].startsWith(JOIN)) {
-        expanded[i] = JOIN + token(args[i].substring(JOIN.length()));
-      } else if (isLoginString || args[i - 1].equals("--join")) {
+        expanded[i] = JOIN + joinToken(args[i].substring(JOIN.length()));
+      } else if (args[i - 1].equals("--join")) { expanded[i] = joinToken(args[i]); } else if (isLoginString) {
         expanded[i] = token(args[i]);
       }
     }
     return expanded;
   }
 
-  private static String token(String argument) {
+  /** Leaves a missing file to {@link NodeCommand}, because a node that has joined needs no token. */
+private static String joinToken(String argument) {
+try { return token(argument); } catch (CommandFailure e) {
+if (e.getCause() instanceof NoSuchFileException) { return argument; }
+throw e; }
+}
+
+static String missing(String file) {
+return "cannot read " + file + ": no such file; save the output of troupe invite in it";
+}
+
+private static String token(String argument) {
     if (!argument.matches("@[^@].*")) {
       return argument;
     }
@@ -64,7 +75,7 @@ final class TokenFiles {
       return new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8);
     } catch (NoSuchFileException e) {
       throw new CommandFailure(
-          "cannot read " + file + ": no such file; save the output of troupe invite in it", e);
+          missing(file), e);
     } catch (AccessDeniedException e) {
       throw new CommandFailure("cannot read " + file + ": permission denied", e);
     } catch (IOException | InvalidPathException e) {

@@ -1,0 +1,24 @@
+package io.troupe.node.runtime;
+
+import java.nio.file.Path;
+import java.io.IOException;
+import java.util.List;
+import io.troupe.actors.directory.Role;
+import java.util.Optional;
+import java.nio.file.Files;
+import io.troupe.actors.security.KeyFile;
+import java.util.Set;
+/**
+ * What replaces the join token of a node that has already joined its cluster.
+ *
+ * @param roles the roles in the node's key
+ * @param peers the last known members; as seeds, they keep the node from starting a new cluster
+ */
+public record JoinedNode(Set<Role> roles, List<String> peers) {
+
+/** Reads a data directory; empty unless its node has a key and has been a member of a cluster. */
+public static Optional<JoinedNode> in(Path data) throws IOException {
+Path key = data.resolve(Enrolment.KEY);
+List<String> peers = new Peers(data).read();
+return peers.isEmpty() || !Files.exists(key) ? Optional.empty() : new KeyFile(key).read().bearer().map(bearer -> new JoinedNode(bearer.roles(), peers));
+}}
