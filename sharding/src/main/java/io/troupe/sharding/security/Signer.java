@@ -1,5 +1,6 @@
 package io.troupe.sharding.security;
 
+import io.troupe.actors.directory.Role;
 import io.troupe.actors.access.Capability;
 import io.troupe.actors.access.SecretWanted;
 import io.troupe.actors.ask.Asks;
@@ -20,6 +21,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.cluster.Cluster;
+import org.apache.pekko.cluster.Member;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
@@ -51,7 +55,7 @@ public final class Signer {
         system.systemActorOf(
             Behaviors.<SecretWanted>receiveMessage(
                 wanted -> {
-                  wanted.replyTo().tell(signer.own(wanted.keyNumber()));
+                  wanted.replyTo().tell(signer.answer(wanted));
                   return Behaviors.same();
                 }),
             NAME,
@@ -59,7 +63,16 @@ public final class Signer {
     return signer;
   }
 
-  private Result<byte[]> own(long number) {
+  /** Only OSDs verify capabilities. The refusal is temporary: gossip may not have a new OSD yet. */
+private Result<byte[]> answer(SecretWanted wanted) {
+Address asker = wanted.replyTo().path().address();
+for (Member member : Cluster.get(system.classicSystem()).state().getMembers()) {
+if (member.address().equals(asker) && member.hasRole(Role.OSD.label())) { return own(wanted.keyNumber()); }
+}
+return Result.failed(Errno.EAGAIN, asker + " is not a member with role osd");
+}
+
+private Result<byte[]> own(long number) {
     return keys.find(number).<Result<byte[]>>map(Result::ok).orElse(Result.failed(Errno.ENOENT));
   }
 
