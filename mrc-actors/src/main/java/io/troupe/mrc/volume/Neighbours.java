@@ -144,7 +144,10 @@ final class Neighbours implements LocalPartition {
     if (!(result instanceof Result.Failed<?> f) || f.errno() != Errno.EXDEV) {
       return false;
     }
-    Optional<Spread> spread = spread(change);
+    if (attempt.isPresent() && joins(change, attempt.get())) {
+return true; // the attempt that began the transaction logs its outcome
+}
+Optional<Spread> spread = spread(change);
     spread.ifPresent(
         s ->
             coordinator.begin(
@@ -195,10 +198,11 @@ final class Neighbours implements LocalPartition {
     }
   }
 
-  /** Whether an earlier attempt is under way together with others, which answers this one, too. */
+  boolean isUnderWay(Attempt attempt) { return coordinator.isUnderWay(attempt.operation()); }
+
+/** Whether an earlier attempt is under way together with others, which answers this one, too. */
   boolean joins(VolumeCommand.Change change, Attempt attempt) {
-    return coordinator.isUnderWay(attempt.operation())
-        && coordinator.join(attempt, spread(change).orElseThrow().answer());
+    return isUnderWay(attempt) && coordinator.join(attempt, spread(change).orElseThrow().answer());
   }
 
   // ---- requests that wait for a transaction to end

@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import java.util.function.Predicate;
 import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -20,9 +21,11 @@ import java.util.function.Consumer;
  */
 final class Oversight {
   private final Consumer<QueuedChange<?>> changes;
-  private boolean audits;
+  private final Predicate<Attempt> isUnderWay;
+private boolean audits;
 
-  Oversight(Consumer<QueuedChange<?>> changes) {
+  /** @param isUnderWay whether an earlier attempt has begun a transaction across partitions */
+Oversight(Consumer<QueuedChange<?>> changes, Predicate<Attempt> isUnderWay) { this.isUnderWay = isUnderWay;
     this.changes = changes;
   }
 
@@ -59,7 +62,7 @@ final class Oversight {
           Result<T> result = inner.get();
           if (!(result instanceof Result.Failed<T> f) || !NamespaceChange.isInterim(f.errno())) {
             entry.ifPresent(e -> n.audit(e.endedWith(result)));
-          } else if (f.errno() == Errno.EXDEV && !(command instanceof VolumeCommand.CreateFile)) {
+          } else if (f.errno() == Errno.EXDEV && !(command instanceof VolumeCommand.CreateFile) && attempt.filter(isUnderWay).isEmpty()) {
             entry.ifPresent(e -> n.audit(e.endedWith(AuditEntry.BEGUN)));
           }
           return result;

@@ -52,7 +52,7 @@ final class ServedPartition {
   private final HandOvers handOvers;
   private final Watchers watchers;
   private final Damage damage;
-  private final Oversight oversight = new Oversight(this::change);
+  private final Oversight oversight = new Oversight(this::change, this::isUnderWay);
   private final Lending lending;
   private final Quotas quotas;
 
@@ -198,7 +198,9 @@ final class ServedPartition {
     }
   }
 
-  Batches batches() {
+  private boolean isUnderWay(Attempt attempt) { return neighbours.isUnderWay(attempt); }
+
+Batches batches() {
     return batches;
   }
 
