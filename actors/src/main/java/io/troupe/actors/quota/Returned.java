@@ -7,8 +7,8 @@ import io.troupe.actors.serialization.Added;
  *
  * @param total all that it has ever returned
  * @param taken by its inodes and vouchers
- * @param vouchedBytes of that by vouchers and allowances
- * @param vouchedFiles of that by allowances
+ * @param vouchedBytes of that by vouchers, allowances and recently unlinked files
+ * @param vouchedFiles of that by allowances and recently unlinked files
  */
 public record Returned(Amount total, Amount taken, long vouchedBytes, @Added long vouchedFiles) {
   public Amount vouched() {

@@ -175,9 +175,11 @@ public sealed interface VolumeCommand {
    *
    * @param writer of whose messages that with the highest number counts
    * @param spareBytes more, as far as there is plenty
+   * @param preallocates charges the file for that length until it is truncated or deleted, as for
+   *     FALLOC_FL_KEEP_SIZE. Before protocol 18 the request gets an ordinary voucher
    */
-  record Vouch(Writer writer, long reachBytes, long spareBytes, ActorRef<Result<Voucher>> replyTo)
-      implements Asked {}
+  record Vouch(Writer writer, long reachBytes, long spareBytes, ActorRef<Result<Voucher>> replyTo, @Added boolean preallocates) implements Asked {
+public Vouch(Writer writer, long reachBytes, long spareBytes, ActorRef<Result<Voucher>> replyTo) { this(writer, reachBytes, spareBytes, replyTo, false); }}
 
   /** The writer needs its voucher no further than that. */
   record ReturnVoucher(Writer writer, long reachBytes, ActorRef<Result<Done>> replyTo)

@@ -1,5 +1,7 @@
 package io.troupe.gateway.content;
 
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.function.Supplier;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -41,19 +43,25 @@ public record Vouching(
 
   /** Then {@link #admits} is to be asked again; EDQUOT. */
   CompletionStage<Result<Done>> extend(OpenInode open, int truncateEpoch, long end) {
-    return extend(open, truncateEpoch, end, timer.awakeNanos() + PATIENCE.toNanos());
-  }
-
-  private CompletionStage<Result<Done>> extend(
-      OpenInode open, int truncateEpoch, long end, long until) {
-    return open.voucher()
+    return whileBusy(timer.awakeNanos() + PATIENCE.toNanos(), () -> open.voucher()
         .extend(
             truncateEpoch,
             open.content().sizeBytes(),
             end,
             wish -> obtain(open.file(), truncateEpoch, wish),
             wish -> giveBack(open.file(), wish),
-            timer::nanos)
+            timer::nanos)); }
+
+/** Reserves quota for a file to grow to this length, also after its close; EDQUOT. */
+public CompletionStage<Result<Done>> preallocate(OpenInode open, long end) {
+if (!hasQuotas.getAsBoolean() || end <= open.content().sizeBytes()) { return CompletableFuture.completedFuture(Result.ok(Done.DONE)); }
+// An older MRC issues a voucher, which must not replace that of the writes.
+VolumeCommand.Writer writer = new VolumeCommand.Writer(open.file().inode(), ThreadLocalRandom.current().nextLong(), 1);
+return whileBusy(timer.awakeNanos() + PATIENCE.toNanos(), () -> mrc.across().<Voucher>ask(open.file().partition(), r -> new VolumeCommand.Vouch(writer, end, 0, r, true)).thenApply(answer -> answer.map(voucher -> Done.DONE)));
+}
+
+private CompletionStage<Result<Done>> whileBusy(long until, Supplier<CompletionStage<Result<Done>>> request) {
+return request.get()
         .thenCompose(
             answer -> {
               if (!(answer instanceof Result.Failed<Done> f) || !HeldVoucher.isBusy(f)) {
@@ -65,7 +73,7 @@ public record Vouching(
 
               CompletableFuture<Done> paused = new CompletableFuture<>();
               timer.after(PAUSE, () -> paused.complete(Done.DONE));
-              return paused.thenCompose(done -> extend(open, truncateEpoch, end, until));
+              return paused.thenCompose(done -> whileBusy(until, request));
             });
   }
 

@@ -165,8 +165,7 @@ record ContentCalls(
         open,
         clearsPrivileges,
         () ->
-            keepsSize
-                ? CompletableFuture.completedFuture(Result.ok(Done.DONE))
+            keepsSize ? content.vouching().preallocate(open, end)
                 : open.beforeChange(() -> content.reach(open, end)));
   }
 

@@ -122,8 +122,15 @@ public final class Accounts {
                                     && v.reachBytes() > a.sizeBytes())
                         .isPresent())
             .toList();
-    before.ifPresent(a -> use(a, Amount.NONE.minus(amountOf(a)), -beyond(a, had)));
-    after.ifPresent(a -> use(a, amountOf(a), beyond(a, left)));
+    long charged = before.map(records::chargedBytes).orElse(0L);
+boolean wasPreallocated = before.isPresent() && charged > before.get().sizeBytes();
+boolean staysPreallocated = wasPreallocated && after.isPresent() && after.get().truncateEpoch() == before.orElseThrow().truncateEpoch() && after.get().sizeBytes() < charged;
+if (wasPreallocated && !staysPreallocated) { overlay.delete(Table.QUOTA, records.preallocatedKey(inode)); }
+before.ifPresent(a -> use(a, new Amount(-charged, -1), -beyond(charged, had)));
+if (after.isPresent()) {
+long bytes = staysPreallocated ? charged : amountOf(after.get()).bytes();
+use(after.get(), new Amount(bytes, 1), beyond(bytes, left));
+}
     if (before.isPresent() && after.isPresent()) {
       Account.of(after.get()).stream()
           .filter(not(Account.of(before.get())::contains))
@@ -157,14 +164,23 @@ public final class Accounts {
         && a.trees().equals(b.trees());
   }
 
-  private static long beyond(Attributes file, List<QuotaRecords.Vouched> vouchers) {
-    return vouchers.stream().mapToLong(v -> v.reachBytes() - file.sizeBytes()).max().orElse(0);
+  private static long beyond(long chargedBytes, List<QuotaRecords.Vouched> vouchers) {
+    return vouchers.stream().mapToLong(v -> v.reachBytes() - chargedBytes).reduce(0, Math::max);
   }
 
   /** How far room is taken for a file. */
   long reach(Attributes file) {
-    return file.sizeBytes() + beyond(file, records.vouchers(file.inode()));
-  }
+    long charged = records.chargedBytes(file);
+return charged + beyond(charged, records.vouchers(file.inode())); }
+
+/** Charges a file that {@link #counts} for this length, until it is truncated or deleted. */
+void preallocate(Attributes file, long lengthBytes) {
+long charged = records.chargedBytes(file);
+if (lengthBytes > charged) {
+List<QuotaRecords.Vouched> vouchers = records.vouchers(file.inode());
+use(file, Amount.ofBytes(lengthBytes - charged), beyond(lengthBytes, vouchers) - beyond(charged, vouchers));
+overlay.put(Table.QUOTA, records.preallocatedKey(file.inode()), QuotaRecords.encode(lengthBytes));
+}}
 
   /** A file that {@link #counts} has these from now on, as far as they reach beyond it. */
   void vouch(Attributes file, List<QuotaRecords.Vouched> vouchers) {
@@ -172,7 +188,8 @@ public final class Accounts {
     List<QuotaRecords.Vouched> now =
         vouchers.stream().filter(v -> v.reachBytes() > file.sizeBytes()).toList();
     if (!now.equals(had)) {
-      use(file, Amount.NONE, beyond(file, now) - beyond(file, had));
+      long charged = records.chargedBytes(file);
+use(file, Amount.NONE, beyond(charged, now) - beyond(charged, had));
       put(file.inode(), now);
     }
   }

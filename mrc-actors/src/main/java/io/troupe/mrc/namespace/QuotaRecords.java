@@ -1,5 +1,6 @@
 package io.troupe.mrc.namespace;
 
+import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
@@ -26,6 +27,7 @@ import java.util.stream.Stream;
  *   3 | kind (u8) | id (i64) | partition u16 | lent | returned |
  *   4 | holder (i64) | number (i64)          | second (i64) | left | uid, gid, each tree (i64 each) |
  *   5                                        | see {@link Reservations} |
+ *   6 | inode (i64)                          | preallocated length, beyond the size (i64) |
  * </pre>
  */
 public final class QuotaRecords {
@@ -39,6 +41,7 @@ public final class QuotaRecords {
   private static final byte LOAN = 3;
   private static final byte ALLOWANCE = 4;
   static final byte RESERVATION = 5;
+private static final byte PREALLOCATED = 6;
   private static final int ACCOUNT_BYTES = 10;
   private static final int PAGE = 2_000;
   private static final Account.Kind[] KINDS = Account.Kind.values();
@@ -116,7 +119,12 @@ public final class QuotaRecords {
     return all;
   }
 
-  /** The files that have any. */
+  /** The bytes that an inode counts with: its size, or its preallocated length. */
+public long chargedBytes(Attributes a) {
+return a.isRegular() ? get(preallocatedKey(a.inode())).map(ByteBuffer::getLong).orElse(a.sizeBytes()) : 0;
+}
+
+/** The files that have any. */
   public List<Long> vouchedFiles() {
     List<Long> all = new ArrayList<>();
     records.scan(
@@ -232,7 +240,9 @@ public final class QuotaRecords {
         .putLong(account.id());
   }
 
-  byte[] vouchersKey(long inode) {
+  byte[] preallocatedKey(long inode) { return keys.within(partition, 1 + Long.BYTES).put(PREALLOCATED).putLong(inode).array(); }
+
+byte[] vouchersKey(long inode) {
     return keys.within(partition, 1 + Long.BYTES).put(VOUCHERS).putLong(inode).array();
   }
 

@@ -65,6 +65,9 @@ final class Batches {
 
     /** Runs an action after {@link QueuedChange#ROOM_PAUSE}. */
     void pause(Runnable action);
+
+/** A file has lost its last name, and frees its quota with its last close. */
+default void orphaned(long inode) {}
   }
 
   /** What batches have to know of open files, and tell. */
@@ -345,7 +348,8 @@ final class Batches {
         saveClaims(change, batchAnswers);
       }
       for (long inode : change.unlinked()) {
-        batchAnswers.add(() -> openers.unlinked(inode));
+        lender.orphaned(inode);
+batchAnswers.add(() -> openers.unlinked(inode));
       }
       List<Tree.Garbage> discarded = change.discarded();
       if (!discarded.isEmpty()) {

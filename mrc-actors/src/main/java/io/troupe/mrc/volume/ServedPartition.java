@@ -55,6 +55,7 @@ final class ServedPartition {
   private final Oversight oversight = new Oversight(this::change, this::isUnderWay);
   private final Lending lending;
   private final Quotas quotas;
+private int clusterProtocol;
 
   /**
    * Begins to serve; the records do not count yet.
@@ -147,7 +148,7 @@ final class ServedPartition {
     this.sizes = delegating.sizes();
     this.changes = new ChangeRules(opens, neighbours, touched, sizes);
     this.lending =
-        new Lending(partition, directories.partitions(), namespace.quotas(), around, this::change);
+        new Lending(partition, directories.partitions(), namespace.quotas(), new RecentOrphans(namespace, clock), around, this::change);
     // The size of a closed file may still be in the backlog of the mount that holds it.
     LongPredicate mayGrow =
         inode -> opens.mayBeInUse(inode, Optional.empty()) || grants().isHeldAlone(inode);
@@ -186,7 +187,7 @@ final class ServedPartition {
   }
 
   /** What the directory says of the volume now. */
-  void goBy(VolumePolicy policy, int protocol) {
+  void goBy(VolumePolicy policy, int protocol) { clusterProtocol = protocol;
     policy.durability().ifPresent(batches::goBy);
     quotas.switchOn(policy.features().contains(VolumeFeature.QUOTAS));
     oversight.audit(policy.features().contains(VolumeFeature.AUDIT));
@@ -297,7 +298,8 @@ Batches batches() {
                       n -> n.enclose(c.tree(), c.parent(), c.inodes()), c.replyTo()::tell)
                   .by(Author.NOBODY));
       case VolumeCommand.SetQuota c -> quotas.set(c);
-      case VolumeCommand.Vouch c -> quotas.vouch(c);
+      case VolumeCommand.Vouch c when c.preallocates() && clusterProtocol >= Protocol.RESILIENCE -> quotas.preallocate(c);
+case VolumeCommand.Vouch c -> quotas.vouch(c);
       case VolumeCommand.ReturnVoucher c -> quotas.giveBack(c);
       case VolumeCommand.Allow c -> quotas.allow(c);
       case VolumeCommand.ReturnAllowances c ->
