@@ -1,5 +1,6 @@
 package io.troupe.actors.across;
 
+import java.util.Optional;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.serialization.Added;
@@ -65,8 +66,13 @@ public sealed interface Share {
    * One more name of something that is no directory.
    *
    * @param directory that gets it; 0 of an earlier version
+   * @param trees the subtrees of that directory; absent from an earlier version
    */
-  record Link(long inode, @Added long directory) implements Share {
+  record Link(long inode, @Added long directory, @Added Optional<List<Long>> trees) implements Share {
+public Link { trees = trees.map(List::copyOf); }
+
+public Link(long inode, long directory) { this(inode, directory, Optional.empty()); }
+
     public Link(long inode) {
       this(inode, 0);
     }
@@ -81,8 +87,13 @@ public sealed interface Share {
    * A name less of something that is no directory; with the last one it goes.
    *
    * @param directory that had it; 0 of an earlier version
+   * @param trees the subtrees of that directory
    */
-  record Unlink(long inode, @Added long directory) implements Share {
+  record Unlink(long inode, @Added long directory, @Added List<Long> trees) implements Share {
+public Unlink { trees = List.copyOf(trees); }
+
+public Unlink(long inode, long directory) { this(inode, directory, List.of()); }
+
     public Unlink(long inode) {
       this(inode, 0);
     }

@@ -159,6 +159,15 @@ public sealed interface VolumeCommand {
 
   int MAX_ENCLOSED = 1_024;
 
+/**
+ * Records how many names hard-linked files have in a subtree, so that each leaves the subtree with
+ * its last name there. Skips files that have changed since. From protocol 18 on.
+ *
+ * @param counts at most {@link #MAX_ENCLOSED}
+ */
+record CountLinks(long tree, List<LinkCount> counts, ActorRef<Result<Done>> replyTo) implements Asked {
+public CountLinks { counts = List.copyOf(counts); }}
+
   /**
    * To each partition, the first one last. Answered with whether all of its inodes are counted; to
    * be asked again until they are.

@@ -149,9 +149,12 @@ public final class Forecast {
             List.of(new Held.Entry(parent, name, inode))));
   }
 
-  public Optional<Foreseen> unlink(long parent, Name name) {
+  /** Only the MRC knows whether the other names of a file lie outside its subtrees. */
+private static boolean mayLeaveTree(Attributes file) { return file.nlink() > 1 && !file.trees().isEmpty(); }
+
+public Optional<Foreseen> unlink(long parent, Name name) {
     Optional<Attributes> directory = directory(parent);
-    Optional<Attributes> found = target(parent, name).filter(a -> !a.isDirectory());
+    Optional<Attributes> found = target(parent, name).filter(a -> !a.isDirectory() && !mayLeaveTree(a));
     likely = most -> cache.beside(parent, name, most);
     if (directory.isEmpty() || found.isEmpty()) {
       return Optional.empty();
@@ -204,7 +207,7 @@ public final class Forecast {
                 a ->
                     mayReplace
                         && !a.isDirectory()
-                        && !moved.isDirectory()
+                        && !mayLeaveTree(a) && !moved.isDirectory()
                         && there != moved.inode());
     if (there != 0 && replaced.isEmpty()) {
       return Optional.empty();

@@ -32,7 +32,7 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
                   answer.accept(
                       Result.ok(
                           Plan.of(
-                              new Share.Link(t.inode(), t.newParent()),
+                              new Share.Link(t.inode(), t.newParent(), Optional.of(treesOf(t.newParent()))),
                               new Share.Entry(t.newParent(), t.newName(), 0, t.inode(), 0),
                               t.inode()))));
       case Task.Rename t -> inSameTrees(t.parent(), t.newParent(), answer, () -> rename(t, answer));
@@ -57,7 +57,7 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
           } else if (found instanceof Result.Ok<Attributes>(Attributes there)
               && local.records().attributes(directory)
                   instanceof Result.Ok<Attributes>(Attributes here)
-              && !here.trees().equals(there.trees())) {
+              && !here.trees().equals(there.trees()) && !mayCrossBoundary(there)) {
             answer.accept(RenameRules.betweenTrees());
           } else {
             goOn.run();
@@ -65,7 +65,15 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
         });
   }
 
-  private Result<Plan> makeDirectory(Task.MakeDirectory t) {
+  /** Only the partition of a hard-linked file knows whether it has names outside its subtrees. */
+private boolean mayCrossBoundary(Attributes a) { return local.peersCheckLinks() && !a.isDirectory() && a.nlink() > 1; }
+
+/** Of a directory of this partition. Both directories of a rename have the same subtrees. */
+private List<Long> treesOf(long directory) {
+return local.records().attributes(directory) instanceof Result.Ok<Attributes>(Attributes a) ? a.trees() : List.of();
+}
+
+private Result<Plan> makeDirectory(Task.MakeDirectory t) {
     return local
         .records()
         .newDirectory(t.parent(), t.name(), t.mode(), t.caller(), directories)
@@ -83,7 +91,7 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
         ? Result.failed(Errno.ESTALE)
         : Result.ok(
             Plan.of(
-                new Share.Unlink(inode, t.parent()),
+                new Share.Unlink(inode, t.parent(), treesOf(t.parent())),
                 new Share.Entry(t.parent(), t.name(), inode, 0, 0),
                 0));
   }
@@ -151,7 +159,7 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
     Share goes =
         old.isDirectory()
             ? new Share.RemoveDirectory(old.inode())
-            : new Share.Unlink(old.inode(), t.newParent());
+            : new Share.Unlink(old.inode(), t.newParent(), treesOf(t.parent()));
     return move(t, moved, old.inode(), Optional.of(goes), 0);
   }
 

@@ -267,8 +267,9 @@ record Creation(
    * One more name, perhaps the first.
    *
    * @param directory that has it; 0 where that is not known
+   * @param trees the subtrees of that directory
    */
-  static InodeRecord addLink(TreeChange tree, InodeRecord r, long directory, FileTime now) {
+  static InodeRecord addLink(TreeChange tree, InodeRecord r, long directory, List<Long> trees, FileTime now) {
     if (r.attributes().nlink() == 0) {
       tree.unmarkOrphan(r.attributes().inode());
     }
@@ -276,7 +277,7 @@ record Creation(
         directory == 0
             ? r.inDirectory(0)
             : r.renamed(r.attributes().nlink() == 0 ? r.parent() : 0, directory);
-    InodeRecord linked = named.linked(1, now);
+    InodeRecord linked = tree.boundaryLinks().changed(named.linked(1, now), trees, 1);
     tree.put(linked);
     return linked;
   }
@@ -302,13 +303,13 @@ record Creation(
     if (!(free instanceof Result.Ok<InodeRecord>(InodeRecord directory))) {
       return Namespace.failure(free);
     }
-    if (!r.attributes().trees().equals(directory.attributes().trees())) {
+    if (!tree.boundaryLinks().mayLink(r.attributes(), directory.attributes().trees())) {
       return RenameRules.betweenTrees();
     }
     if (!tree.enter(newParent, newName, inode)) {
       return Result.failed(Errno.ENOSPC, "too many names of one hash");
     }
-    InodeRecord linked = addLink(tree, r, newParent, now);
+    InodeRecord linked = addLink(tree, r, newParent, directory.attributes().trees(), now);
     tree.put(directory.touched(0, now));
     return Result.ok(linked.attributes());
   }

@@ -1,5 +1,7 @@
 package io.troupe.mrc.namespace;
 
+import java.util.Optional;
+import java.util.stream.Stream;
 import io.troupe.actors.across.Share;
 import io.troupe.actors.fs.Name;
 import java.nio.ByteBuffer;
@@ -12,6 +14,7 @@ import java.util.List;
  * <pre>
  *   | format (u8) | ticket (i64) | made inode (i64) | shares (u8) | each: kind (u8), fields |
  *   | where any is known, for each share: the directory that gets or loses the name, or 0 (i64) |
+ *   | then, for each link and unlink: its directory's subtrees (i8, -1 if unknown), each (i64) |
  * </pre>
  *
  * @param made the directory that was made for the transaction; 0 where none was
@@ -40,6 +43,7 @@ record Intent(long ticket, long made, List<Share> shares) {
     shares.forEach(s -> encode(s, out));
     if (shares.stream().anyMatch(s -> directoryOf(s) != 0)) {
       shares.forEach(s -> out.putLong(directoryOf(s))); // earlier versions do not read so far
+shares.forEach(s -> encodeTrees(s, out));
     }
     byte[] value = new byte[out.position()];
     out.flip().get(value);
@@ -83,6 +87,7 @@ record Intent(long ticket, long made, List<Share> shares) {
     if (in.hasRemaining()) {
       shares.replaceAll(s -> withDirectory(s, in.getLong()));
     }
+if (in.hasRemaining()) { shares.replaceAll(s -> withTrees(s, in)); }
     return new Intent(ticket, made, shares);
   }
 
@@ -131,4 +136,25 @@ record Intent(long ticket, long made, List<Share> shares) {
       default -> share;
     };
   }
+
+private static void encodeTrees(Share share, ByteBuffer out) {
+switch (share) {
+case Share.Link l -> l.trees().ifPresentOrElse(t -> encodeTrees(t, out), () -> out.put((byte) -1));
+case Share.Unlink u -> encodeTrees(u.trees(), out);
+default -> {}
+}}
+
+private static void encodeTrees(List<Long> trees, ByteBuffer out) { out.put((byte) trees.size()); trees.forEach(out::putLong); }
+
+private static Share withTrees(Share share, ByteBuffer in) {
+return switch (share) {
+case Share.Link l -> new Share.Link(l.inode(), l.directory(), trees(in));
+case Share.Unlink u -> new Share.Unlink(u.inode(), u.directory(), trees(in).orElseThrow());
+default -> share;
+};}
+
+private static Optional<List<Long>> trees(ByteBuffer in) {
+int count = in.get();
+return count < 0 ? Optional.empty() : Optional.of(Stream.generate(in::getLong).limit(count).toList());
+}
 }

@@ -1,5 +1,6 @@
 package io.troupe.mrc.namespace;
 
+import io.troupe.actors.volume.LinkCount;
 import io.troupe.actors.across.Share;
 import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.across.Vote;
@@ -212,7 +213,10 @@ public final class NamespaceChange {
     return new Trees(tree).enclose(top, parent, inodes);
   }
 
-  public Accounts accounts() {
+  /** See {@link VolumeCommand.CountLinks}. */
+public Result<Done> countLinks(long top, List<LinkCount> counts) { return tree.boundaryLinks().count(top, counts); }
+
+public Accounts accounts() {
     return tree.accounts();
   }
 

@@ -125,7 +125,7 @@ record Promises(TreeChange tree, FileTime now, Removal removal) {
               .map(Result.Failed::errno);
       case Share.Link l ->
           tree.inode(l.inode())
-              .map(r -> Creation.flawOfLinked(tree, r))
+              .map(r -> Creation.flawOfLinked(tree, r).or(() -> flawOfBoundary(l, r)))
               .orElse(Optional.of(Errno.ENOENT));
       case Share.Unlink u ->
           flawUnless(u.inode(), r -> r.isDirectory() ? Optional.of(Errno.EISDIR) : NONE);
@@ -140,7 +140,11 @@ record Promises(TreeChange tree, FileTime now, Removal removal) {
     };
   }
 
-  private static final Optional<Errno> NONE = Optional.empty();
+  private Optional<Errno> flawOfBoundary(Share.Link link, InodeRecord file) {
+return link.trees().filter(trees -> !tree.boundaryLinks().mayLink(file.attributes(), trees)).map(trees -> Errno.EXDEV);
+}
+
+private static final Optional<Errno> NONE = Optional.empty();
 
   /** What an entry led to a moment ago and is gone calls for another look. */
   private Optional<Errno> flawUnless(long inode, Function<InodeRecord, Optional<Errno>> look) {
@@ -208,9 +212,9 @@ record Promises(TreeChange tree, FileTime now, Removal removal) {
       case Share.Entry e -> carryOut(e);
       case Share.Make m -> {} // It is there since it was promised.
       case Share.Link l ->
-          tree.inode(l.inode()).ifPresent(r -> Creation.addLink(tree, r, l.directory(), now));
+          tree.inode(l.inode()).ifPresent(r -> Creation.addLink(tree, r, l.directory(), l.trees().orElse(r.attributes().trees()), now));
       case Share.Unlink u ->
-          tree.inode(u.inode()).ifPresent(r -> removal.dropLink(r, u.directory()));
+          tree.inode(u.inode()).ifPresent(r -> removal.dropLink(r, u.directory(), u.trees()));
       case Share.RemoveDirectory d -> tree.inode(d.inode()).ifPresent(removal::removeInode);
       case Share.Move m ->
           tree.inode(m.inode())

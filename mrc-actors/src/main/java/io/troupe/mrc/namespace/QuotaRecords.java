@@ -28,6 +28,7 @@ import java.util.stream.Stream;
  *   4 | holder (i64) | number (i64)          | second (i64) | left | uid, gid, each tree (i64 each) |
  *   5                                        | see {@link Reservations} |
  *   6 | inode (i64)                          | preallocated length, beyond the size (i64) |
+ *   7 | inode (i64) | tree (i64)             | names in the tree (i64), see {@link BoundaryLinks} |
  * </pre>
  */
 public final class QuotaRecords {
@@ -42,6 +43,7 @@ public final class QuotaRecords {
   private static final byte ALLOWANCE = 4;
   static final byte RESERVATION = 5;
 private static final byte PREALLOCATED = 6;
+private static final byte NAMES_INSIDE = 7;
   private static final int ACCOUNT_BYTES = 10;
   private static final int PAGE = 2_000;
   private static final Account.Kind[] KINDS = Account.Kind.values();
@@ -123,6 +125,9 @@ private static final byte PREALLOCATED = 6;
 public long chargedBytes(Attributes a) {
 return a.isRegular() ? get(preallocatedKey(a.inode())).map(ByteBuffer::getLong).orElse(a.sizeBytes()) : 0;
 }
+
+/** Empty unless the file is known to have names outside the tree as well. */
+Optional<Long> namesInside(long inode, long tree) { return get(namesInsideKey(inode, tree)).map(ByteBuffer::getLong); }
 
 /** The files that have any. */
   public List<Long> vouchedFiles() {
@@ -241,6 +246,8 @@ return a.isRegular() ? get(preallocatedKey(a.inode())).map(ByteBuffer::getLong).
   }
 
   byte[] preallocatedKey(long inode) { return keys.within(partition, 1 + Long.BYTES).put(PREALLOCATED).putLong(inode).array(); }
+
+byte[] namesInsideKey(long inode, long tree) { return keys.within(partition, 1 + 2 * Long.BYTES).put(NAMES_INSIDE).putLong(inode).putLong(tree).array(); }
 
 byte[] vouchersKey(long inode) {
     return keys.within(partition, 1 + Long.BYTES).put(VOUCHERS).putLong(inode).array();

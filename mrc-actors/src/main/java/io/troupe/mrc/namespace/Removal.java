@@ -69,7 +69,7 @@ final class Removal {
     }
     tree.remove(parent, f.entry());
     tree.put(f.directory().touched(0, now));
-    dropLink(f.inode(), parent);
+    dropLink(f.inode(), parent, f.directory().attributes().trees());
     return Namespace.done();
   }
 
@@ -132,12 +132,14 @@ final class Removal {
    * A name of something that is no directory is gone; with the last one it goes itself.
    *
    * @param directory that had it; 0 where that is not known
+   * @param trees the subtrees of that directory
    */
-  void dropLink(InodeRecord r, long directory) {
+  void dropLink(InodeRecord r, long directory, List<Long> trees) {
     InodeRecord less = r.linked(-1, now);
     long inode = r.attributes().inode();
     if (less.attributes().nlink() > 0) {
-      tree.put(directory == 0 ? less.inDirectory(0) : less.renamed(directory, 0));
+      InodeRecord left = directory == 0 ? less.inDirectory(0) : less.renamed(directory, 0);
+tree.put(tree.boundaryLinks().changed(left, trees, -1));
     } else if (r.attributes().isRegular()) {
       int marks = tree.marks(inode);
       if (r.pendingCut().isPresent() || mayBeOpen.test(inode) || (marks & Marks.HANDED) != 0) {

@@ -158,7 +158,7 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
     if (old.isDirectory()) {
       removal.removeInode(old);
     } else {
-      removal.dropLink(old, newParent);
+      removal.dropLink(old, newParent, from.directory().attributes().trees());
     }
     arrive(parent, newParent, moved, old.isDirectory() ? 1 : 0);
     return Namespace.done();

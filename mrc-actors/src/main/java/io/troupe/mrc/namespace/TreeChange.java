@@ -26,7 +26,9 @@ final class TreeChange extends Tree {
     this.accounts = new Accounts(partition, overlay);
   }
 
-  Accounts accounts() {
+  BoundaryLinks boundaryLinks() { return new BoundaryLinks(this, overlay); }
+
+Accounts accounts() {
     return accounts;
   }
 

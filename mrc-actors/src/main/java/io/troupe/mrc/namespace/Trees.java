@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 
 /**
  * A tree is a directory with a quota or a key of its own. Each inode below it says so, has that
- * from its directory when it is made, and never loses it: nothing is moved or linked out of a tree.
+ * from its directory when it is made, and keeps it: nothing is moved or linked out of a tree, except for {@link BoundaryLinks}.
  * What was there before is told by a client that walks through it.
  */
 record Trees(TreeChange tree) {

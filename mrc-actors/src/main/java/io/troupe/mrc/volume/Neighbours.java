@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.across.Climbed;
 import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.errors.Done;
@@ -53,6 +54,7 @@ final class Neighbours implements LocalPartition {
   private record Held(VolumeCommand.Asked command, Runnable again, long asked) {}
 
   private List<Held> held = new ArrayList<>();
+private boolean peersCheckLinks;
 
   /** When the request was asked for that is tried again just now. */
   private Optional<Long> replayed = Optional.empty();
@@ -267,6 +269,11 @@ Optional<Spread> spread = spread(change);
   }
 
   // ---- for transactions
+
+void useProtocol(int protocol) { peersCheckLinks = protocol >= Protocol.RESILIENCE; }
+
+@Override public boolean peersCheckLinks() { return peersCheckLinks; }
+
 
   @Override
   public int partition() {

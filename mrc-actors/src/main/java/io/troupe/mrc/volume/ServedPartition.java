@@ -187,7 +187,7 @@ private int clusterProtocol;
   }
 
   /** What the directory says of the volume now. */
-  void goBy(VolumePolicy policy, int protocol) { clusterProtocol = protocol;
+  void goBy(VolumePolicy policy, int protocol) { clusterProtocol = protocol; neighbours.useProtocol(protocol);
     policy.durability().ifPresent(batches::goBy);
     quotas.switchOn(policy.features().contains(VolumeFeature.QUOTAS));
     oversight.audit(policy.features().contains(VolumeFeature.AUDIT));
@@ -297,7 +297,8 @@ Batches batches() {
               QueuedChange.<Integer>growing(
                       n -> n.enclose(c.tree(), c.parent(), c.inodes()), c.replyTo()::tell)
                   .by(Author.NOBODY));
-      case VolumeCommand.SetQuota c -> quotas.set(c);
+      case VolumeCommand.CountLinks c -> change(QueuedChange.<Done>growing(n -> n.countLinks(c.tree(), c.counts()), c.replyTo()::tell).by(Author.NOBODY));
+case VolumeCommand.SetQuota c -> quotas.set(c);
       case VolumeCommand.Vouch c when c.preallocates() && clusterProtocol >= Protocol.RESILIENCE -> quotas.preallocate(c);
 case VolumeCommand.Vouch c -> quotas.vouch(c);
       case VolumeCommand.ReturnVoucher c -> quotas.giveBack(c);
