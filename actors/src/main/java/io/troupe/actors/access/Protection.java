@@ -12,4 +12,7 @@ import java.util.Optional;
  * @param target what the name that was asked for leads to; 0 for nothing
  */
 public record Protection(
-    Attributes attributes, byte[] acl, long parent, long target, Optional<XLocSet> xlocs) {}
+    Attributes attributes, byte[] acl, long parent, long target, Optional<XLocSet> xlocs) {
+
+/** Whether the file has one name, in a directory that its MRC has not recorded yet. */
+public boolean lacksParent() { return parent == 0 && attributes.nlink() == 1; }}

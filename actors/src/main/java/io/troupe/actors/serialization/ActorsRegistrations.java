@@ -1,5 +1,6 @@
 package io.troupe.actors.serialization;
 
+import io.troupe.actors.volume.LinkPage;
 import io.troupe.actors.volume.LinkCount;
 import io.troupe.actors.access.Protection;
 import io.troupe.actors.access.Restriction;
@@ -391,7 +392,7 @@ public final class ActorsRegistrations implements KryoRegistrations {
         VolumeCommand.ReadAudit.class,
         SecretWanted.class);
     r.addAll(840, ReplicaCommand.CheckCopy.class, CheckedCopy.class);
-r.addAll(920, VolumeCommand.CountLinks.class, LinkCount.class);
+r.addAll(920, VolumeCommand.CountLinks.class, LinkCount.class, VolumeCommand.FindLinks.class, LinkPage.class, LinkPage.Link.class);
     r.addAll(
         720,
         Restriction.class,

@@ -160,6 +160,12 @@ public sealed interface VolumeCommand {
   int MAX_ENCLOSED = 1_024;
 
 /**
+ * Scans some directory entries after a position for names of a range of inodes. Omits names that
+ * a transaction has locked. Between partitions, from protocol 18 on.
+ */
+record FindLinks(long firstInode, long lastInode, long directory, long cookie, ActorRef<Result<LinkPage>> replyTo) implements Asked {}
+
+/**
  * Records how many names hard-linked files have in a subtree, so that each leaves the subtree with
  * its last name there. Skips files that have changed since. From protocol 18 on.
  *

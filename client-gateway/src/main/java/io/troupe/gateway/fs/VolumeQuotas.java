@@ -99,12 +99,12 @@ if (cluster.view().protocol() >= Protocol.RESILIENCE) { countLinks(directory); }
 
   /**
    * Has files note their directory that an earlier version has made: without that a gate cannot
-   * tell whether a user may get to them.
+   * tell whether a user may get to them. From {@link Protocol#RESILIENCE} on, the MRCs do this by themselves.
    */
   public void noteDirectories() {
     var unused = record();
-    var unusedCount = encloseAll(FileId.ROOT_INODE);
-    sync();
+    if (cluster.view().protocol() < Protocol.RESILIENCE) { var unusedCount = encloseAll(FileId.ROOT_INODE);
+    sync(); }
   }
 
   private void sync() {

@@ -21,8 +21,10 @@ import java.util.concurrent.CompletionStage;
 /**
  * Looks at inodes for a guest, and finds those alone that a path could lead it to: their numbers
  * are easy to guess.
+ *
+ * @param requiresParents whether all MRCs backfill the parents of old files
  */
-record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways)
+record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways, boolean requiresParents)
     implements ChangeAuthorizer.Inodes {
   /** As many as PATH_MAX has room for; more are a circle that moves have shown. */
   private static final int DEEPEST = 2_048;
@@ -72,7 +74,13 @@ record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways)
 
   /** Answers since when the way to it is known to be open. */
   private CompletionStage<Result<Long>> above(Identity who, Protection below, int depth) {
-    long now = ways.now();
+    if (requiresParents && below.lacksParent()) {
+return Steps.failed(Errno.EAGAIN, "the directory of inode " + below.attributes().inode() + " is still being recorded after the upgrade; try again later");
+}
+if (requiresParents && below.parent() == 0 && below.attributes().nlink() == 0 && !who.users().test(below.attributes().uid())) {
+return Steps.denied("the directory of the deleted inode " + below.attributes().inode() + " is unknown");
+}
+long now = ways.now();
     if (below.attributes().inode() == grant().root()
         || below.attributes().inode() == FileId.ROOT_INODE
         || below.parent() == 0) {

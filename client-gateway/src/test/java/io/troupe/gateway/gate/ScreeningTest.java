@@ -86,7 +86,7 @@ final class ScreeningTest {
                   inodes.containsKey(file.inode())
                       ? Steps.ok(inodes.get(file.inode()))
                       : Steps.failed(Errno.ENOENT, ""),
-              new OpenWays(() -> nanos)));
+              new OpenWays(() -> nanos), true));
 
   ScreeningTest() {
     put(ROOT, ROOT, FileType.DIRECTORY.bits() | 0755, 0, 0, 0);
@@ -258,7 +258,7 @@ final class ScreeningTest {
     Bearer guest = Bearer.guest("pc", new Grant(true, Optional.empty(), Optional.empty(), false));
     Lookout limited = screening.lookout();
     Screening unlimited =
-        new Screening(new Lookout(guest, VOLUME, limited.facts(), limited.ways()));
+        new Screening(new Lookout(guest, VOLUME, limited.facts(), limited.ways(), true));
     List<Deferred> changes = List.of(new Deferred.Unlink(FileTime.EPOCH, ROOT, NAME, 9));
     VolumeCommand batch = new VolumeCommand.HandOver(7, 1, changes, List.of(), nobody(), nobody());
 
@@ -366,4 +366,12 @@ final class ScreeningTest {
                 .caller())
         .isEqualTo(new Caller(IdMap.NOBODY, IdMap.NOBODY));
   }
+
+@Test void aFileIsRefusedUntilItsDirectoryIsKnown() {
+file(2, 0, 0644, STRANGER, STRANGER);
+assertThat(outcome(use(2, 1001, Rights.READ))).isEqualTo("EAGAIN");
+
+file(2, ROOT, 0644, STRANGER, STRANGER);
+assertThat(outcome(use(2, 1001, Rights.READ))).isEqualTo("ok");
+}
 }

@@ -1,5 +1,6 @@
 package io.troupe.mrc.namespace;
 
+import io.troupe.actors.volume.LinkPage;
 import io.troupe.actors.access.Protection;
 import io.troupe.actors.across.Climbed;
 import io.troupe.actors.across.Share;
@@ -265,7 +266,15 @@ public final class Namespace {
         .orElseGet(() -> Result.failed(Errno.ENOENT, "no inode " + inode));
   }
 
-  public QuotaRecords quotas() {
+  public Parents parents() { return new Parents(tree, records); }
+
+/** See {@link io.troupe.actors.volume.VolumeCommand.FindLinks}. */
+public LinkPage links(long firstInode, long lastInode, long directory, long cookie) {
+try (Records.View now = records.view()) {
+return new Parents(new Tree(partition, now.records()), now.records()).links(firstInode, lastInode, directory, cookie);
+}}
+
+public QuotaRecords quotas() {
     return new QuotaRecords(partition, records);
   }
 

@@ -1,5 +1,6 @@
 package io.troupe.mrc.namespace;
 
+import java.util.function.LongConsumer;
 import io.troupe.actors.volume.LinkCount;
 import io.troupe.actors.across.Share;
 import io.troupe.actors.across.TransactionId;
@@ -197,8 +198,20 @@ public final class NamespaceChange {
    * io.troupe.actors.directory.Protocol#GRANTS}.
    */
   public void noteParents() {
-    tree.noteParents();
-  }
+    noteParents(inode -> {}); }
+
+/** As {@link #noteParents()}, and reports each change to the names of a file without a parent. */
+public void noteParents(LongConsumer relinked) { tree.noteParents(relinked); }
+
+public Parents parents() { return new Parents(tree, overlay); }
+
+/** Sets the parent of a file that has none, if the tally covers all its names. */
+public void setParent(Parents.Tally found) {
+tree.inode(found.inode()).filter(r -> r.parent() == 0 && r.attributes().nlink() == found.names()).filter(r -> !tree.isHeld(found.inode())).ifPresent(r -> tree.putUnseen(r.inDirectory(found.directorySum())));
+}
+
+/** See {@link Parents#areComplete}. */
+public void markParentsComplete() { overlay.put(Table.QUOTA, parents().completeKey(), QuotaRecords.encode()); }
 
   /** Whether those of these names that this partition has are as they were. */
   public boolean areAsSeen(List<Sighting> sightings) {

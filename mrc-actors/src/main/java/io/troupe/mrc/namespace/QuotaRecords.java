@@ -29,6 +29,7 @@ import java.util.stream.Stream;
  *   5                                        | see {@link Reservations} |
  *   6 | inode (i64)                          | preallocated length, beyond the size (i64) |
  *   7 | inode (i64) | tree (i64)             | names in the tree (i64), see {@link BoundaryLinks} |
+ *   8                                        | nothing: all files have a parent, see {@link Parents} |
  * </pre>
  */
 public final class QuotaRecords {
@@ -44,6 +45,7 @@ public final class QuotaRecords {
   static final byte RESERVATION = 5;
 private static final byte PREALLOCATED = 6;
 private static final byte NAMES_INSIDE = 7;
+static final byte PARENTS_COMPLETE = 8;
   private static final int ACCOUNT_BYTES = 10;
   private static final int PAGE = 2_000;
   private static final Account.Kind[] KINDS = Account.Kind.values();

@@ -100,8 +100,7 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
                 now,
                 now,
                 Optional.of(now),
-                directory.attributes().trees()),
-            0,
+                directory.attributes().trees()), tree.notesParents() ? directory.attributes().inode() : 0,
             OptionalLong.empty(),
             Optional.empty(),
             Optional.empty()));

@@ -1,5 +1,6 @@
 package io.troupe.mrc.namespace;
 
+import java.util.function.LongConsumer;
 import io.troupe.actors.across.Share;
 import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.delegation.Subjects;
@@ -19,6 +20,7 @@ final class TreeChange extends Tree {
   private final Effects effects = new Effects();
   private final Accounts accounts;
   private boolean notesParents;
+private LongConsumer relinked = inode -> {};
 
   TreeChange(PartitionId partition, Overlay overlay) {
     super(partition, overlay);
@@ -33,9 +35,10 @@ Accounts accounts() {
   }
 
   /** From now on: all nodes keep it up. */
-  void noteParents() {
-    notesParents = true;
-  }
+  void noteParents(LongConsumer listener) { notesParents = true; relinked = listener; }
+
+/** To be called when a name of the file is added, removed or moved. */
+void namesChange(InodeRecord file) { if (file.parent() == 0) { relinked.accept(file.attributes().inode()); } }
 
   /** Whether new files know their directory. */
   boolean notesParents() {
@@ -296,7 +299,7 @@ Accounts accounts() {
    *
    * @param from 0 where that is not known
    */
-  InodeRecord moved(InodeRecord r, long from, long to) {
+  InodeRecord moved(InodeRecord r, long from, long to) { namesChange(r);
     if (r.isDirectory() || r.attributes().nlink() == 1) {
       return r.parent() != 0 || notesParents ? r.inDirectory(to) : r;
     }

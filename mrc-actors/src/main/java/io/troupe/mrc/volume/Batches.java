@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import java.util.function.LongConsumer;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.PartitionId;
@@ -110,7 +111,7 @@ default void orphaned(long inode) {}
 
   private boolean certain;
   private boolean building;
-  private boolean notesParents;
+  private Optional<LongConsumer> relinked = Optional.empty();
 
   /** As many as wait for the lease before. */
   private static final int MAX_WAITING = 10_000;
@@ -166,8 +167,7 @@ default void orphaned(long inode) {}
   }
 
   /** From the next batch on; see {@link NamespaceChange#noteParents}. */
-  void noteParents() {
-    notesParents = true;
+  void noteParents(LongConsumer listener) { relinked = Optional.of(listener);
   }
 
   /** Names the batch that is on its way to the disk, if any. */
@@ -302,9 +302,7 @@ default void orphaned(long inode) {}
       NamespaceChange change =
           new NamespaceChange(
               partition, overlay, FileTime.of(now), placing, directories, openers::mayBeOpen);
-      if (notesParents) {
-        change.noteParents();
-      }
+      if (relinked.isPresent()) { change.noteParents(relinked.get()); }
       List<QueuedChange<?>> batch = new ArrayList<>();
       boolean spoilt = false;
       List<Runnable> batchAnswers = new ArrayList<>();

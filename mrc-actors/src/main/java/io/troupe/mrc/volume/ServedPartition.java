@@ -1,5 +1,6 @@
 package io.troupe.mrc.volume;
 
+import io.troupe.actors.access.Protection;
 import io.troupe.actors.delegation.Taken;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
@@ -55,6 +56,7 @@ final class ServedPartition {
   private final Oversight oversight = new Oversight(this::change, this::isUnderWay);
   private final Lending lending;
   private final Quotas quotas;
+private final ParentBackfill parents;
 private int clusterProtocol;
 
   /**
@@ -165,7 +167,8 @@ private int clusterProtocol;
             quotas,
             clock);
 
-    this.watchers = new Watchers(around, this::change);
+    this.parents = new ParentBackfill(partition, directories.partitions(), namespace, around, this::change);
+this.watchers = new Watchers(around, this::change);
     this.batches =
         new Batches(
             partition,
@@ -187,16 +190,18 @@ private int clusterProtocol;
   }
 
   /** What the directory says of the volume now. */
-  void goBy(VolumePolicy policy, int protocol) { clusterProtocol = protocol; neighbours.useProtocol(protocol);
+  void goBy(VolumePolicy policy, int protocol) { boolean isUpgrade = clusterProtocol < protocol;
+clusterProtocol = protocol; neighbours.useProtocol(protocol);
     policy.durability().ifPresent(batches::goBy);
     quotas.switchOn(policy.features().contains(VolumeFeature.QUOTAS));
     oversight.audit(policy.features().contains(VolumeFeature.AUDIT));
     if (protocol >= Protocol.GRANTS) {
-      batches.noteParents();
+      batches.noteParents(parents::relinked);
     }
     if (protocol >= Protocol.RESILIENCE) {
       grants().claims().startRecording();
     }
+if (isUpgrade && protocol >= Protocol.RESILIENCE) { batches.whenCertain(() -> unasked(parents::enable), Optional.empty()); }
   }
 
   private boolean isUnderWay(Attempt attempt) { return neighbours.isUnderWay(attempt); }
@@ -357,7 +362,8 @@ case VolumeCommand.Vouch c -> quotas.vouch(c);
                   .synced());
       case VolumeCommand.FindFiles c ->
           c.replyTo().tell(Result.ok(namespace.filesAt(c.osd(), c.afterInode())));
-      case VolumeCommand.FindName c ->
+      case VolumeCommand.FindLinks c -> c.replyTo().tell(Result.ok(namespace.links(c.firstInode(), c.lastInode(), c.directory(), c.cookie())));
+case VolumeCommand.FindName c ->
           c.replyTo().tell(Result.ok(namespace.nameOf(c.inode(), c.directory(), c.cookie())));
       case VolumeCommand.ReleaseOrphan c -> {
         // Seen in the batch: somebody may open it before that.
@@ -388,7 +394,11 @@ case VolumeCommand.Vouch c -> quotas.vouch(c);
       } else if (read instanceof VolumeCommand.Describe c && reader != 0) {
         boolean isAlone = opens.hasNoOtherOpener(c.inode(), delegating.grants().session(reader));
         c.replyTo().tell(namespace.describe(c.inode()).map(d -> d.withNoOtherOpener(isAlone)));
-      } else {
+      } else if (read instanceof VolumeCommand.GetProtection c) {
+Result<Protection> found = namespace.protection(c.inode(), c.name());
+c.replyTo().tell(found);
+if (found instanceof Result.Ok<Protection>(Protection p) && p.lacksParent()) { parents.start(); }
+} else {
         Reads.answer(read, namespace);
       }
     }

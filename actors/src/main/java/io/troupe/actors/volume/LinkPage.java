@@ -1,0 +1,18 @@
+package io.troupe.actors.volume;
+
+import java.util.List;
+/**
+ * A step of a scan through all directory entries of a partition.
+ *
+ * @param directory with the cookie, the position after which the scan continues
+ */
+public record LinkPage(List<Link> links, long directory, long cookie, boolean last) {
+
+/** The position before the first entry. */
+public static final LinkPage START = new LinkPage(List.of(), 0, 0, false);
+
+/** A directory has a name for an inode. */
+public record Link(long directory, long inode) {}
+
+public LinkPage { links = List.copyOf(links); }
+}
