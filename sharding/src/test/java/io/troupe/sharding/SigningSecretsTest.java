@@ -1,35 +1,46 @@
 package io.troupe.sharding;
 
-import java.nio.file.Path;
-import java.util.Set;
-import io.troupe.testkit.Eventually;
-import java.util.Deque;
-import org.junit.jupiter.api.Test;
 import io.troupe.actors.directory.Role;
-import io.troupe.sharding.security.Signer;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.AfterEach;
+import io.troupe.sharding.security.Signer;
+import io.troupe.testkit.Eventually;
+import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Set;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
 /** Which members may fetch the secrets that sign capabilities. */
 final class SigningSecretsTest {
-private final Deque<TestNode> nodes = new ArrayDeque<>();
+  private final Deque<TestNode> nodes = new ArrayDeque<>();
 
-@AfterEach void stopAll() { TestNode.closeAll(nodes); }
+  @AfterEach
+  void stopAll() {
+    TestNode.closeAll(nodes);
+  }
 
-@Test void onlyAnOsdIsAnswered(@TempDir Path dir) throws Throwable {
-TestNode head = new TestNode(1, Set.of(Role.DIR), dir, 0, "");
-nodes.push(head);
-TestNode osd = new TestNode(2, Set.of(Role.OSD), dir, 0, "", head.address());
-nodes.push(osd);
-Signer ofHead = Signer.start(head.system, head.id);
-Signer ofOsd = Signer.start(osd.system, osd.id);
+  @Test
+  void onlyAnOsdIsAnswered(@TempDir Path dir) throws Throwable {
+    TestNode head = new TestNode(1, Set.of(Role.DIR), dir, 0, "");
+    nodes.push(head);
+    TestNode osd = new TestNode(2, Set.of(Role.OSD), dir, 0, "", head.address());
+    nodes.push(osd);
+    Signer ofHead = Signer.start(head.system, head.id);
+    Signer ofOsd = Signer.start(osd.system, osd.id);
 
-Eventually.holds("the OSD learns that there is no such secret", TestNode.LIMIT, () -> fails(ofOsd, head, Errno.ENOENT));
-Eventually.holds("the other node is refused", TestNode.LIMIT, () -> fails(ofHead, osd, Errno.EAGAIN));
+    Eventually.holds(
+        "the OSD learns that there is no such secret",
+        TestNode.LIMIT,
+        () -> fails(ofOsd, head, Errno.ENOENT));
+    Eventually.holds(
+        "the other node is refused", TestNode.LIMIT, () -> fails(ofHead, osd, Errno.EAGAIN));
+  }
+
+  private static boolean fails(Signer asker, TestNode owner, Errno errno) {
+    return asker.secret(owner.id, 1).toCompletableFuture().join() instanceof Result.Failed<byte[]> f
+        && f.errno() == errno;
+  }
 }
-
-private static boolean fails(Signer asker, TestNode owner, Errno errno) {
-return asker.secret(owner.id, 1).toCompletableFuture().join() instanceof Result.Failed<byte[]> f && f.errno() == errno;
-}}

@@ -14,5 +14,8 @@ import java.util.Optional;
 public record Protection(
     Attributes attributes, byte[] acl, long parent, long target, Optional<XLocSet> xlocs) {
 
-/** Whether the file has one name, in a directory that its MRC has not recorded yet. */
-public boolean lacksParent() { return parent == 0 && attributes.nlink() == 1; }}
+  /** Whether the file has one name, in a directory that its MRC has not recorded yet. */
+  public boolean lacksParent() {
+    return parent == 0 && attributes.nlink() == 1;
+  }
+}

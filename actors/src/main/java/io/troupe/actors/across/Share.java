@@ -1,10 +1,10 @@
 package io.troupe.actors.across;
 
-import java.util.Optional;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.serialization.Added;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * What one partition has to do for a change that concerns several. A share says what it expects to
@@ -68,10 +68,15 @@ public sealed interface Share {
    * @param directory that gets it; 0 of an earlier version
    * @param trees the subtrees of that directory; absent from an earlier version
    */
-  record Link(long inode, @Added long directory, @Added Optional<List<Long>> trees) implements Share {
-public Link { trees = trees.map(List::copyOf); }
+  record Link(long inode, @Added long directory, @Added Optional<List<Long>> trees)
+      implements Share {
+    public Link {
+      trees = trees.map(List::copyOf);
+    }
 
-public Link(long inode, long directory) { this(inode, directory, Optional.empty()); }
+    public Link(long inode, long directory) {
+      this(inode, directory, Optional.empty());
+    }
 
     public Link(long inode) {
       this(inode, 0);
@@ -90,9 +95,13 @@ public Link(long inode, long directory) { this(inode, directory, Optional.empty(
    * @param trees the subtrees of that directory
    */
   record Unlink(long inode, @Added long directory, @Added List<Long> trees) implements Share {
-public Unlink { trees = List.copyOf(trees); }
+    public Unlink {
+      trees = List.copyOf(trees);
+    }
 
-public Unlink(long inode, long directory) { this(inode, directory, List.of()); }
+    public Unlink(long inode, long directory) {
+      this(inode, directory, List.of());
+    }
 
     public Unlink(long inode) {
       this(inode, 0);

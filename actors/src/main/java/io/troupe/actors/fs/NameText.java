@@ -28,12 +28,15 @@ public final class NameText {
   }
 
   /** Replaces the invalid bytes in a result of {@link #decode} by U+FFFD. */
-public static String replaceInvalid(String text) {
-int[] codePoints = text.codePoints().map(c -> Character.getType(c) == Character.SURROGATE ? 0xFFFD : c).toArray();
-return new String(codePoints, 0, codePoints.length);
-}
+  public static String replaceInvalid(String text) {
+    int[] codePoints =
+        text.codePoints()
+            .map(c -> Character.getType(c) == Character.SURROGATE ? 0xFFFD : c)
+            .toArray();
+    return new String(codePoints, 0, codePoints.length);
+  }
 
-/** Writes control characters, backslashes and invalid bytes as {@code \xNN}, byte by byte. */
+  /** Writes control characters, backslashes and invalid bytes as {@code \xNN}, byte by byte. */
   public static String escape(String text) {
     StringBuilder line = new StringBuilder(text.length());
     for (int c : text.codePoints().toArray()) {

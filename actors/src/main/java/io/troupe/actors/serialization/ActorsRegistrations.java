@@ -1,7 +1,5 @@
 package io.troupe.actors.serialization;
 
-import io.troupe.actors.volume.LinkPage;
-import io.troupe.actors.volume.LinkCount;
 import io.troupe.actors.access.Protection;
 import io.troupe.actors.access.Restriction;
 import io.troupe.actors.access.SecretWanted;
@@ -95,6 +93,8 @@ import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.FilesFound;
 import io.troupe.actors.volume.Incarnation;
+import io.troupe.actors.volume.LinkCount;
+import io.troupe.actors.volume.LinkPage;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.NameFound;
 import io.troupe.actors.volume.OpenCount;
@@ -392,7 +392,13 @@ public final class ActorsRegistrations implements KryoRegistrations {
         VolumeCommand.ReadAudit.class,
         SecretWanted.class);
     r.addAll(840, ReplicaCommand.CheckCopy.class, CheckedCopy.class);
-r.addAll(920, VolumeCommand.CountLinks.class, LinkCount.class, VolumeCommand.FindLinks.class, LinkPage.class, LinkPage.Link.class);
+    r.addAll(
+        920,
+        VolumeCommand.CountLinks.class,
+        LinkCount.class,
+        VolumeCommand.FindLinks.class,
+        LinkPage.class,
+        LinkPage.Link.class);
     r.addAll(
         720,
         Restriction.class,

@@ -1,6 +1,7 @@
 package io.troupe.actors.volume;
 
 import io.troupe.actors.fs.FileTime;
+
 /**
  * How many names of a file a walk has found in a subtree.
  *

@@ -1,6 +1,7 @@
 package io.troupe.actors.volume;
 
 import java.util.List;
+
 /**
  * A step of a scan through all directory entries of a partition.
  *
@@ -8,11 +9,13 @@ import java.util.List;
  */
 public record LinkPage(List<Link> links, long directory, long cookie, boolean last) {
 
-/** The position before the first entry. */
-public static final LinkPage START = new LinkPage(List.of(), 0, 0, false);
+  /** The position before the first entry. */
+  public static final LinkPage START = new LinkPage(List.of(), 0, 0, false);
 
-/** A directory has a name for an inode. */
-public record Link(long directory, long inode) {}
+  /** A directory has a name for an inode. */
+  public record Link(long directory, long inode) {}
 
-public LinkPage { links = List.copyOf(links); }
+  public LinkPage {
+    links = List.copyOf(links);
+  }
 }

@@ -159,20 +159,30 @@ public sealed interface VolumeCommand {
 
   int MAX_ENCLOSED = 1_024;
 
-/**
- * Scans some directory entries after a position for names of a range of inodes. Omits names that
- * a transaction has locked. Between partitions, from protocol 18 on.
- */
-record FindLinks(long firstInode, long lastInode, long directory, long cookie, ActorRef<Result<LinkPage>> replyTo) implements Asked {}
+  /**
+   * Scans some directory entries after a position for names of a range of inodes. Omits names that
+   * a transaction has locked. Between partitions, from protocol 18 on.
+   */
+  record FindLinks(
+      long firstInode,
+      long lastInode,
+      long directory,
+      long cookie,
+      ActorRef<Result<LinkPage>> replyTo)
+      implements Asked {}
 
-/**
- * Records how many names hard-linked files have in a subtree, so that each leaves the subtree with
- * its last name there. Skips files that have changed since. From protocol 18 on.
- *
- * @param counts at most {@link #MAX_ENCLOSED}
- */
-record CountLinks(long tree, List<LinkCount> counts, ActorRef<Result<Done>> replyTo) implements Asked {
-public CountLinks { counts = List.copyOf(counts); }}
+  /**
+   * Records how many names hard-linked files have in a subtree, so that each leaves the subtree
+   * with its last name there. Skips files that have changed since. From protocol 18 on.
+   *
+   * @param counts at most {@link #MAX_ENCLOSED}
+   */
+  record CountLinks(long tree, List<LinkCount> counts, ActorRef<Result<Done>> replyTo)
+      implements Asked {
+    public CountLinks {
+      counts = List.copyOf(counts);
+    }
+  }
 
   /**
    * To each partition, the first one last. Answered with whether all of its inodes are counted; to
@@ -193,8 +203,18 @@ public CountLinks { counts = List.copyOf(counts); }}
    * @param preallocates charges the file for that length until it is truncated or deleted, as for
    *     FALLOC_FL_KEEP_SIZE. Before protocol 18 the request gets an ordinary voucher
    */
-  record Vouch(Writer writer, long reachBytes, long spareBytes, ActorRef<Result<Voucher>> replyTo, @Added boolean preallocates) implements Asked {
-public Vouch(Writer writer, long reachBytes, long spareBytes, ActorRef<Result<Voucher>> replyTo) { this(writer, reachBytes, spareBytes, replyTo, false); }}
+  record Vouch(
+      Writer writer,
+      long reachBytes,
+      long spareBytes,
+      ActorRef<Result<Voucher>> replyTo,
+      @Added boolean preallocates)
+      implements Asked {
+    public Vouch(
+        Writer writer, long reachBytes, long spareBytes, ActorRef<Result<Voucher>> replyTo) {
+      this(writer, reachBytes, spareBytes, replyTo, false);
+    }
+  }
 
   /** The writer needs its voucher no further than that. */
   record ReturnVoucher(Writer writer, long reachBytes, ActorRef<Result<Done>> replyTo)

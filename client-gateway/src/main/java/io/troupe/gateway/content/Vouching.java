@@ -1,7 +1,5 @@
 package io.troupe.gateway.content;
 
-import java.util.concurrent.ThreadLocalRandom;
-import java.util.function.Supplier;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -15,8 +13,10 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 
 /**
  * Asks for vouchers before files of a volume with quotas grow, and returns what is left of them.
@@ -43,25 +43,40 @@ public record Vouching(
 
   /** Then {@link #admits} is to be asked again; EDQUOT. */
   CompletionStage<Result<Done>> extend(OpenInode open, int truncateEpoch, long end) {
-    return whileBusy(timer.awakeNanos() + PATIENCE.toNanos(), () -> open.voucher()
-        .extend(
-            truncateEpoch,
-            open.content().sizeBytes(),
-            end,
-            wish -> obtain(open.file(), truncateEpoch, wish),
-            wish -> giveBack(open.file(), wish),
-            timer::nanos)); }
+    return whileBusy(
+        timer.awakeNanos() + PATIENCE.toNanos(),
+        () ->
+            open.voucher()
+                .extend(
+                    truncateEpoch,
+                    open.content().sizeBytes(),
+                    end,
+                    wish -> obtain(open.file(), truncateEpoch, wish),
+                    wish -> giveBack(open.file(), wish),
+                    timer::nanos));
+  }
 
-/** Reserves quota for a file to grow to this length, also after its close; EDQUOT. */
-public CompletionStage<Result<Done>> preallocate(OpenInode open, long end) {
-if (!hasQuotas.getAsBoolean() || end <= open.content().sizeBytes()) { return CompletableFuture.completedFuture(Result.ok(Done.DONE)); }
-// An older MRC issues a voucher, which must not replace that of the writes.
-VolumeCommand.Writer writer = new VolumeCommand.Writer(open.file().inode(), ThreadLocalRandom.current().nextLong(), 1);
-return whileBusy(timer.awakeNanos() + PATIENCE.toNanos(), () -> mrc.across().<Voucher>ask(open.file().partition(), r -> new VolumeCommand.Vouch(writer, end, 0, r, true)).thenApply(answer -> answer.map(voucher -> Done.DONE)));
-}
+  /** Reserves quota for a file to grow to this length, also after its close; EDQUOT. */
+  public CompletionStage<Result<Done>> preallocate(OpenInode open, long end) {
+    if (!hasQuotas.getAsBoolean() || end <= open.content().sizeBytes()) {
+      return CompletableFuture.completedFuture(Result.ok(Done.DONE));
+    }
+    // An older MRC issues a voucher, which must not replace that of the writes.
+    VolumeCommand.Writer writer =
+        new VolumeCommand.Writer(open.file().inode(), ThreadLocalRandom.current().nextLong(), 1);
+    return whileBusy(
+        timer.awakeNanos() + PATIENCE.toNanos(),
+        () ->
+            mrc.across()
+                .<Voucher>ask(
+                    open.file().partition(), r -> new VolumeCommand.Vouch(writer, end, 0, r, true))
+                .thenApply(answer -> answer.map(voucher -> Done.DONE)));
+  }
 
-private CompletionStage<Result<Done>> whileBusy(long until, Supplier<CompletionStage<Result<Done>>> request) {
-return request.get()
+  private CompletionStage<Result<Done>> whileBusy(
+      long until, Supplier<CompletionStage<Result<Done>>> request) {
+    return request
+        .get()
         .thenCompose(
             answer -> {
               if (!(answer instanceof Result.Failed<Done> f) || !HeldVoucher.isBusy(f)) {

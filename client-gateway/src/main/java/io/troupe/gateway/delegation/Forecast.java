@@ -150,11 +150,14 @@ public final class Forecast {
   }
 
   /** Only the MRC knows whether the other names of a file lie outside its subtrees. */
-private static boolean mayLeaveTree(Attributes file) { return file.nlink() > 1 && !file.trees().isEmpty(); }
+  private static boolean mayLeaveTree(Attributes file) {
+    return file.nlink() > 1 && !file.trees().isEmpty();
+  }
 
-public Optional<Foreseen> unlink(long parent, Name name) {
+  public Optional<Foreseen> unlink(long parent, Name name) {
     Optional<Attributes> directory = directory(parent);
-    Optional<Attributes> found = target(parent, name).filter(a -> !a.isDirectory() && !mayLeaveTree(a));
+    Optional<Attributes> found =
+        target(parent, name).filter(a -> !a.isDirectory() && !mayLeaveTree(a));
     likely = most -> cache.beside(parent, name, most);
     if (directory.isEmpty() || found.isEmpty()) {
       return Optional.empty();
@@ -207,7 +210,8 @@ public Optional<Foreseen> unlink(long parent, Name name) {
                 a ->
                     mayReplace
                         && !a.isDirectory()
-                        && !mayLeaveTree(a) && !moved.isDirectory()
+                        && !mayLeaveTree(a)
+                        && !moved.isDirectory()
                         && there != moved.inode());
     if (there != 0 && replaced.isEmpty()) {
       return Optional.empty();

@@ -165,7 +165,8 @@ record ContentCalls(
         open,
         clearsPrivileges,
         () ->
-            keepsSize ? content.vouching().preallocate(open, end)
+            keepsSize
+                ? content.vouching().preallocate(open, end)
                 : open.beforeChange(() -> content.reach(open, end)));
   }
 

@@ -1,8 +1,5 @@
 package io.troupe.gateway.fs;
 
-import java.util.NavigableMap;
-import io.troupe.actors.volume.LinkCount;
-import java.util.function.BiConsumer;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.errors.Done;
@@ -18,6 +15,7 @@ import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.Quota;
 import io.troupe.actors.volume.DirectoryPage;
+import io.troupe.actors.volume.LinkCount;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.gateway.ports.ClusterPort;
@@ -28,9 +26,11 @@ import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 
 /**
@@ -46,8 +46,8 @@ public final class VolumeQuotas {
   /** Through a tree in which others move things about all the time. */
   private static final int MOST_WALKS = 10;
 
-/** Hard-linked files per walk: about 60 MB. */
-private static final int MAX_COUNTED = 500_000;
+  /** Hard-linked files per walk: about 60 MB. */
+  private static final int MAX_COUNTED = 500_000;
 
   private final VolumeId volume;
   private final ClusterPort cluster;
@@ -93,18 +93,23 @@ private static final int MAX_COUNTED = 500_000;
         throw new FsException(Errno.EAGAIN, "others move files about in that directory; try again");
       }
     }
-if (cluster.view().protocol() >= Protocol.RESILIENCE) { countLinks(directory); }
+    if (cluster.view().protocol() >= Protocol.RESILIENCE) {
+      countLinks(directory);
+    }
     sync();
   }
 
   /**
    * Has files note their directory that an earlier version has made: without that a gate cannot
-   * tell whether a user may get to them. From {@link Protocol#RESILIENCE} on, the MRCs do this by themselves.
+   * tell whether a user may get to them. From {@link Protocol#RESILIENCE} on, the MRCs do this by
+   * themselves.
    */
   public void noteDirectories() {
     var unused = record();
-    if (cluster.view().protocol() < Protocol.RESILIENCE) { var unusedCount = encloseAll(FileId.ROOT_INODE);
-    sync(); }
+    if (cluster.view().protocol() < Protocol.RESILIENCE) {
+      var unusedCount = encloseAll(FileId.ROOT_INODE);
+      sync();
+    }
   }
 
   private void sync() {
@@ -113,56 +118,85 @@ if (cluster.view().protocol() >= Protocol.RESILIENCE) { countLinks(directory); }
         .forEach(partition -> await(mrc.<Done>ask(partition, VolumeCommand.Sync::new)));
   }
 
-/** Returns how many inodes were not in the tree yet. New ones inherit it from their directory. */
-private long encloseAll(long tree) {
-long[] found = {0};
-walk(tree, (directory, all) -> found[0] += enclose(tree, directory, all.stream().filter(a -> !a.trees().contains(tree)).map(Attributes::inode).toList()));
-return found[0];
-}
+  /** Returns how many inodes were not in the tree yet. New ones inherit it from their directory. */
+  private long encloseAll(long tree) {
+    long[] found = {0};
+    walk(
+        tree,
+        (directory, all) ->
+            found[0] +=
+                enclose(
+                    tree,
+                    directory,
+                    all.stream()
+                        .filter(a -> !a.trees().contains(tree))
+                        .map(Attributes::inode)
+                        .toList()));
+    return found[0];
+  }
 
-/** A walk misses a directory that is moved meanwhile, so a count needs two walks that agree. */
-private void countLinks(long tree) {
-long after = 0;
-NavigableMap<Long, LinkCount> counts;
-do {
-counts = linkCounts(tree, after);
-if (counts.isEmpty()) { return; }
-Map<Long, LinkCount> again = linkCounts(tree, after);
-counts.values().stream().filter(count -> count.equals(again.get(count.inode())))
-.collect(Collectors.groupingBy(count -> PartitionId.ofInode(volume, count.inode())))
-.forEach((partition, agreed) -> send(partition, tree, agreed));
-after = counts.lastKey();
-} while (counts.size() == MAX_COUNTED);
-}
+  /** A walk misses a directory that is moved meanwhile, so a count needs two walks that agree. */
+  private void countLinks(long tree) {
+    long after = 0;
+    NavigableMap<Long, LinkCount> counts;
+    do {
+      counts = linkCounts(tree, after);
+      if (counts.isEmpty()) {
+        return;
+      }
+      Map<Long, LinkCount> again = linkCounts(tree, after);
+      counts.values().stream()
+          .filter(count -> count.equals(again.get(count.inode())))
+          .collect(Collectors.groupingBy(count -> PartitionId.ofInode(volume, count.inode())))
+          .forEach((partition, agreed) -> send(partition, tree, agreed));
+      after = counts.lastKey();
+    } while (counts.size() == MAX_COUNTED);
+  }
 
-private void send(PartitionId partition, long tree, List<LinkCount> counts) {
-for (int from = 0; from < counts.size(); from += VolumeCommand.MAX_ENCLOSED) {
-List<LinkCount> some = counts.subList(from, Math.min(counts.size(), from + VolumeCommand.MAX_ENCLOSED));
-await(mrc.<Done>ask(partition, r -> new VolumeCommand.CountLinks(tree, some, r)));
-}}
+  private void send(PartitionId partition, long tree, List<LinkCount> counts) {
+    for (int from = 0; from < counts.size(); from += VolumeCommand.MAX_ENCLOSED) {
+      List<LinkCount> some =
+          counts.subList(from, Math.min(counts.size(), from + VolumeCommand.MAX_ENCLOSED));
+      await(mrc.<Done>ask(partition, r -> new VolumeCommand.CountLinks(tree, some, r)));
+    }
+  }
 
-/** Counts the names of the next {@link #MAX_COUNTED} hard-linked files, by inode number. */
-private NavigableMap<Long, LinkCount> linkCounts(long tree, long afterInode) {
-NavigableMap<Long, LinkCount> counts = new TreeMap<>();
-walk(tree, (directory, all) -> {
-for (Attributes a : all) {
-if (!a.isDirectory() && a.nlink() > 1 && a.inode() > afterInode) {
-counts.merge(a.inode(), new LinkCount(a.inode(), a.ctime(), 1), (first, next) -> new LinkCount(first.inode(), first.ctime(), first.names() + 1));
-if (counts.size() > MAX_COUNTED) { counts.pollLastEntry(); }
-}}});
-return counts;
-}
+  /** Counts the names of the next {@link #MAX_COUNTED} hard-linked files, by inode number. */
+  private NavigableMap<Long, LinkCount> linkCounts(long tree, long afterInode) {
+    NavigableMap<Long, LinkCount> counts = new TreeMap<>();
+    walk(
+        tree,
+        (directory, all) -> {
+          for (Attributes a : all) {
+            if (!a.isDirectory() && a.nlink() > 1 && a.inode() > afterInode) {
+              counts.merge(
+                  a.inode(),
+                  new LinkCount(a.inode(), a.ctime(), 1),
+                  (first, next) -> new LinkCount(first.inode(), first.ctime(), first.names() + 1));
+              if (counts.size() > MAX_COUNTED) {
+                counts.pollLastEntry();
+              }
+            }
+          }
+        });
+    return counts;
+  }
 
-/** Visits each page of entries below a directory. */
-private void walk(long top, BiConsumer<Long, List<Attributes>> visitor) {
-Deque<Long> directories = new ArrayDeque<>(List.of(top));
-while (!directories.isEmpty()) {
-long directory = directories.pop();
-for (Optional<DirectoryPage> page = page(directory, 0); page.isPresent(); page = page.get().last() ? Optional.empty() : page(directory, page.get().next())) {
-List<Attributes> all = page.get().entries().stream().map(DirectoryEntry::attributes).toList();
-visitor.accept(directory, all);
-all.stream().filter(Attributes::isDirectory).forEach(a -> directories.push(a.inode()));
-}}}
+  /** Visits each page of entries below a directory. */
+  private void walk(long top, BiConsumer<Long, List<Attributes>> visitor) {
+    Deque<Long> directories = new ArrayDeque<>(List.of(top));
+    while (!directories.isEmpty()) {
+      long directory = directories.pop();
+      for (Optional<DirectoryPage> page = page(directory, 0);
+          page.isPresent();
+          page = page.get().last() ? Optional.empty() : page(directory, page.get().next())) {
+        List<Attributes> all =
+            page.get().entries().stream().map(DirectoryEntry::attributes).toList();
+        visitor.accept(directory, all);
+        all.stream().filter(Attributes::isDirectory).forEach(a -> directories.push(a.inode()));
+      }
+    }
+  }
 
   /** None of a directory that somebody has removed. */
   private Optional<DirectoryPage> page(long directory, long after) {

@@ -166,7 +166,8 @@ record GuestVisit(
   /** Who asks an OSD asks again after ETIMEDOUT, not after EAGAIN. */
   private void toReplica(RelayCommand.ToReplica c, ActorRef<Object> asker) {
     Screening screening =
-        new Screening(new Lookout(guest, c.file().volume(), this::ofMaster, ways, requiresParents()));
+        new Screening(
+            new Lookout(guest, c.file().volume(), this::ofMaster, ways, requiresParents()));
     pass(
         orReserved(
                 c.file(), () -> screening.screen(c.file().inode(), c.command()), run -> c.command())
@@ -351,9 +352,14 @@ record GuestVisit(
             (file, name) ->
                 file.partition().equals(asked)
                     ? ofThisNode(file, name, maxAge)
-                    : ofMaster(file, name), ways, requiresParents())); }
+                    : ofMaster(file, name),
+            ways,
+            requiresParents()));
+  }
 
-private boolean requiresParents() { return registry.view().protocol() >= Protocol.RESILIENCE; }
+  private boolean requiresParents() {
+    return registry.view().protocol() >= Protocol.RESILIENCE;
+  }
 
   private CompletionStage<Result<Protection>> ofThisNode(
       FileId file, Name name, Optional<Duration> maxAge) {

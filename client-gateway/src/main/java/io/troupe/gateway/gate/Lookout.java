@@ -75,12 +75,20 @@ record Lookout(Bearer guest, VolumeId volume, Facts facts, OpenWays ways, boolea
   /** Answers since when the way to it is known to be open. */
   private CompletionStage<Result<Long>> above(Identity who, Protection below, int depth) {
     if (requiresParents && below.lacksParent()) {
-return Steps.failed(Errno.EAGAIN, "the directory of inode " + below.attributes().inode() + " is still being recorded after the upgrade; try again later");
-}
-if (requiresParents && below.parent() == 0 && below.attributes().nlink() == 0 && !who.users().test(below.attributes().uid())) {
-return Steps.denied("the directory of the deleted inode " + below.attributes().inode() + " is unknown");
-}
-long now = ways.now();
+      return Steps.failed(
+          Errno.EAGAIN,
+          "the directory of inode "
+              + below.attributes().inode()
+              + " is still being recorded after the upgrade; try again later");
+    }
+    if (requiresParents
+        && below.parent() == 0
+        && below.attributes().nlink() == 0
+        && !who.users().test(below.attributes().uid())) {
+      return Steps.denied(
+          "the directory of the deleted inode " + below.attributes().inode() + " is unknown");
+    }
+    long now = ways.now();
     if (below.attributes().inode() == grant().root()
         || below.attributes().inode() == FileId.ROOT_INODE
         || below.parent() == 0) {

@@ -44,7 +44,8 @@ final class Vocabulary {
           VolumeCommand.GetReservation _ ->
           Speaker.NODE;
       case VolumeCommand.Retire _,
-          VolumeCommand.Enclose _, VolumeCommand.CountLinks _,
+          VolumeCommand.Enclose _,
+          VolumeCommand.CountLinks _,
           VolumeCommand.OpenFiles _,
           VolumeCommand.SetQuota _,
           VolumeCommand.ListQuotas _,

@@ -16,12 +16,28 @@ import java.util.Optional;
  * @param exactFrom the previous path in the same form
  */
 public record FileChange(
-    Kind kind, String path, Optional<String> from, long inode, Instant time, String cursor, String exactPath, Optional<String> exactFrom) {
+    Kind kind,
+    String path,
+    Optional<String> from,
+    long inode,
+    Instant time,
+    String cursor,
+    String exactPath,
+    Optional<String> exactFrom) {
 
-/** Takes the exact paths, and derives those with replacement characters. */
-public FileChange(Kind kind, String path, Optional<String> from, long inode, Instant time, String cursor) {
-this(kind, NameText.replaceInvalid(path), from.map(NameText::replaceInvalid), inode, time, cursor, path, from);
-}
+  /** Takes the exact paths, and derives those with replacement characters. */
+  public FileChange(
+      Kind kind, String path, Optional<String> from, long inode, Instant time, String cursor) {
+    this(
+        kind,
+        NameText.replaceInvalid(path),
+        from.map(NameText::replaceInvalid),
+        inode,
+        time,
+        cursor,
+        path,
+        from);
+  }
 
   /** What has happened. */
   public enum Kind {

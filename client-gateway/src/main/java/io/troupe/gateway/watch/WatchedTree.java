@@ -1,9 +1,9 @@
 package io.troupe.gateway.watch;
 
-import io.troupe.actors.fs.NameText;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.NameText;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

@@ -86,7 +86,8 @@ final class ScreeningTest {
                   inodes.containsKey(file.inode())
                       ? Steps.ok(inodes.get(file.inode()))
                       : Steps.failed(Errno.ENOENT, ""),
-              new OpenWays(() -> nanos), true));
+              new OpenWays(() -> nanos),
+              true));
 
   ScreeningTest() {
     put(ROOT, ROOT, FileType.DIRECTORY.bits() | 0755, 0, 0, 0);
@@ -367,11 +368,12 @@ final class ScreeningTest {
         .isEqualTo(new Caller(IdMap.NOBODY, IdMap.NOBODY));
   }
 
-@Test void aFileIsRefusedUntilItsDirectoryIsKnown() {
-file(2, 0, 0644, STRANGER, STRANGER);
-assertThat(outcome(use(2, 1001, Rights.READ))).isEqualTo("EAGAIN");
+  @Test
+  void aFileIsRefusedUntilItsDirectoryIsKnown() {
+    file(2, 0, 0644, STRANGER, STRANGER);
+    assertThat(outcome(use(2, 1001, Rights.READ))).isEqualTo("EAGAIN");
 
-file(2, ROOT, 0644, STRANGER, STRANGER);
-assertThat(outcome(use(2, 1001, Rights.READ))).isEqualTo("ok");
-}
+    file(2, ROOT, 0644, STRANGER, STRANGER);
+    assertThat(outcome(use(2, 1001, Rights.READ))).isEqualTo("ok");
+  }
 }

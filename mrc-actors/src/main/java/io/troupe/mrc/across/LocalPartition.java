@@ -31,8 +31,10 @@ public interface LocalPartition {
   /** Whether the disk has room for more than what frees some. */
   boolean hasRoom();
 
-/** Whether all partitions check the subtrees of a link that they prepare. */
-default boolean peersCheckLinks() { return false; }
+  /** Whether all partitions check the subtrees of a link that they prepare. */
+  default boolean peersCheckLinks() {
+    return false;
+  }
 
   /** Does something after a while. */
   void later(Duration pause, Runnable action);

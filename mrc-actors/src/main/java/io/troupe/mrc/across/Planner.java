@@ -32,7 +32,8 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
                   answer.accept(
                       Result.ok(
                           Plan.of(
-                              new Share.Link(t.inode(), t.newParent(), Optional.of(treesOf(t.newParent()))),
+                              new Share.Link(
+                                  t.inode(), t.newParent(), Optional.of(treesOf(t.newParent()))),
                               new Share.Entry(t.newParent(), t.newName(), 0, t.inode(), 0),
                               t.inode()))));
       case Task.Rename t -> inSameTrees(t.parent(), t.newParent(), answer, () -> rename(t, answer));
@@ -57,7 +58,8 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
           } else if (found instanceof Result.Ok<Attributes>(Attributes there)
               && local.records().attributes(directory)
                   instanceof Result.Ok<Attributes>(Attributes here)
-              && !here.trees().equals(there.trees()) && !mayCrossBoundary(there)) {
+              && !here.trees().equals(there.trees())
+              && !mayCrossBoundary(there)) {
             answer.accept(RenameRules.betweenTrees());
           } else {
             goOn.run();
@@ -66,14 +68,18 @@ record Planner(LocalPartition local, Peers peers, DirectoryPlacement directories
   }
 
   /** Only the partition of a hard-linked file knows whether it has names outside its subtrees. */
-private boolean mayCrossBoundary(Attributes a) { return local.peersCheckLinks() && !a.isDirectory() && a.nlink() > 1; }
+  private boolean mayCrossBoundary(Attributes a) {
+    return local.peersCheckLinks() && !a.isDirectory() && a.nlink() > 1;
+  }
 
-/** Of a directory of this partition. Both directories of a rename have the same subtrees. */
-private List<Long> treesOf(long directory) {
-return local.records().attributes(directory) instanceof Result.Ok<Attributes>(Attributes a) ? a.trees() : List.of();
-}
+  /** Of a directory of this partition. Both directories of a rename have the same subtrees. */
+  private List<Long> treesOf(long directory) {
+    return local.records().attributes(directory) instanceof Result.Ok<Attributes>(Attributes a)
+        ? a.trees()
+        : List.of();
+  }
 
-private Result<Plan> makeDirectory(Task.MakeDirectory t) {
+  private Result<Plan> makeDirectory(Task.MakeDirectory t) {
     return local
         .records()
         .newDirectory(t.parent(), t.name(), t.mode(), t.caller(), directories)

@@ -123,14 +123,20 @@ public final class Accounts {
                         .isPresent())
             .toList();
     long charged = before.map(records::chargedBytes).orElse(0L);
-boolean wasPreallocated = before.isPresent() && charged > before.get().sizeBytes();
-boolean staysPreallocated = wasPreallocated && after.isPresent() && after.get().truncateEpoch() == before.orElseThrow().truncateEpoch() && after.get().sizeBytes() < charged;
-if (wasPreallocated && !staysPreallocated) { overlay.delete(Table.QUOTA, records.preallocatedKey(inode)); }
-before.ifPresent(a -> use(a, new Amount(-charged, -1), -beyond(charged, had)));
-if (after.isPresent()) {
-long bytes = staysPreallocated ? charged : amountOf(after.get()).bytes();
-use(after.get(), new Amount(bytes, 1), beyond(bytes, left));
-}
+    boolean wasPreallocated = before.isPresent() && charged > before.get().sizeBytes();
+    boolean staysPreallocated =
+        wasPreallocated
+            && after.isPresent()
+            && after.get().truncateEpoch() == before.orElseThrow().truncateEpoch()
+            && after.get().sizeBytes() < charged;
+    if (wasPreallocated && !staysPreallocated) {
+      overlay.delete(Table.QUOTA, records.preallocatedKey(inode));
+    }
+    before.ifPresent(a -> use(a, new Amount(-charged, -1), -beyond(charged, had)));
+    if (after.isPresent()) {
+      long bytes = staysPreallocated ? charged : amountOf(after.get()).bytes();
+      use(after.get(), new Amount(bytes, 1), beyond(bytes, left));
+    }
     if (before.isPresent() && after.isPresent()) {
       Account.of(after.get()).stream()
           .filter(not(Account.of(before.get())::contains))
@@ -171,16 +177,22 @@ use(after.get(), new Amount(bytes, 1), beyond(bytes, left));
   /** How far room is taken for a file. */
   long reach(Attributes file) {
     long charged = records.chargedBytes(file);
-return charged + beyond(charged, records.vouchers(file.inode())); }
+    return charged + beyond(charged, records.vouchers(file.inode()));
+  }
 
-/** Charges a file that {@link #counts} for this length, until it is truncated or deleted. */
-void preallocate(Attributes file, long lengthBytes) {
-long charged = records.chargedBytes(file);
-if (lengthBytes > charged) {
-List<QuotaRecords.Vouched> vouchers = records.vouchers(file.inode());
-use(file, Amount.ofBytes(lengthBytes - charged), beyond(lengthBytes, vouchers) - beyond(charged, vouchers));
-overlay.put(Table.QUOTA, records.preallocatedKey(file.inode()), QuotaRecords.encode(lengthBytes));
-}}
+  /** Charges a file that {@link #counts} for this length, until it is truncated or deleted. */
+  void preallocate(Attributes file, long lengthBytes) {
+    long charged = records.chargedBytes(file);
+    if (lengthBytes > charged) {
+      List<QuotaRecords.Vouched> vouchers = records.vouchers(file.inode());
+      use(
+          file,
+          Amount.ofBytes(lengthBytes - charged),
+          beyond(lengthBytes, vouchers) - beyond(charged, vouchers));
+      overlay.put(
+          Table.QUOTA, records.preallocatedKey(file.inode()), QuotaRecords.encode(lengthBytes));
+    }
+  }
 
   /** A file that {@link #counts} has these from now on, as far as they reach beyond it. */
   void vouch(Attributes file, List<QuotaRecords.Vouched> vouchers) {
@@ -189,7 +201,7 @@ overlay.put(Table.QUOTA, records.preallocatedKey(file.inode()), QuotaRecords.enc
         vouchers.stream().filter(v -> v.reachBytes() > file.sizeBytes()).toList();
     if (!now.equals(had)) {
       long charged = records.chargedBytes(file);
-use(file, Amount.NONE, beyond(charged, now) - beyond(charged, had));
+      use(file, Amount.NONE, beyond(charged, now) - beyond(charged, had));
       put(file.inode(), now);
     }
   }

@@ -269,12 +269,15 @@ record Creation(
    * @param directory that has it; 0 where that is not known
    * @param trees the subtrees of that directory
    */
-  static InodeRecord addLink(TreeChange tree, InodeRecord r, long directory, List<Long> trees, FileTime now) { tree.namesChange(r);
+  static InodeRecord addLink(
+      TreeChange tree, InodeRecord r, long directory, List<Long> trees, FileTime now) {
+    tree.namesChange(r);
     if (r.attributes().nlink() == 0) {
       tree.unmarkOrphan(r.attributes().inode());
     }
     boolean isFirst = r.attributes().nlink() == 0 && (r.parent() != 0 || tree.notesParents());
-InodeRecord named = directory == 0 || isFirst ? r.inDirectory(directory) : r.renamed(0, directory);
+    InodeRecord named =
+        directory == 0 || isFirst ? r.inDirectory(directory) : r.renamed(0, directory);
     InodeRecord linked = tree.boundaryLinks().changed(named.linked(1, now), trees, 1);
     tree.put(linked);
     return linked;

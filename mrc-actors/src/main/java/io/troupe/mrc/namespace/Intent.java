@@ -1,12 +1,12 @@
 package io.troupe.mrc.namespace;
 
-import java.util.Optional;
-import java.util.stream.Stream;
 import io.troupe.actors.across.Share;
 import io.troupe.actors.fs.Name;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * What a partition has promised to a transaction, the value of {@link Table#INTENT}.
@@ -43,7 +43,7 @@ record Intent(long ticket, long made, List<Share> shares) {
     shares.forEach(s -> encode(s, out));
     if (shares.stream().anyMatch(s -> directoryOf(s) != 0)) {
       shares.forEach(s -> out.putLong(directoryOf(s))); // earlier versions do not read so far
-shares.forEach(s -> encodeTrees(s, out));
+      shares.forEach(s -> encodeTrees(s, out));
     }
     byte[] value = new byte[out.position()];
     out.flip().get(value);
@@ -87,7 +87,9 @@ shares.forEach(s -> encodeTrees(s, out));
     if (in.hasRemaining()) {
       shares.replaceAll(s -> withDirectory(s, in.getLong()));
     }
-if (in.hasRemaining()) { shares.replaceAll(s -> withTrees(s, in)); }
+    if (in.hasRemaining()) {
+      shares.replaceAll(s -> withTrees(s, in));
+    }
     return new Intent(ticket, made, shares);
   }
 
@@ -137,24 +139,32 @@ if (in.hasRemaining()) { shares.replaceAll(s -> withTrees(s, in)); }
     };
   }
 
-private static void encodeTrees(Share share, ByteBuffer out) {
-switch (share) {
-case Share.Link l -> l.trees().ifPresentOrElse(t -> encodeTrees(t, out), () -> out.put((byte) -1));
-case Share.Unlink u -> encodeTrees(u.trees(), out);
-default -> {}
-}}
+  private static void encodeTrees(Share share, ByteBuffer out) {
+    switch (share) {
+      case Share.Link l ->
+          l.trees().ifPresentOrElse(t -> encodeTrees(t, out), () -> out.put((byte) -1));
+      case Share.Unlink u -> encodeTrees(u.trees(), out);
+      default -> {}
+    }
+  }
 
-private static void encodeTrees(List<Long> trees, ByteBuffer out) { out.put((byte) trees.size()); trees.forEach(out::putLong); }
+  private static void encodeTrees(List<Long> trees, ByteBuffer out) {
+    out.put((byte) trees.size());
+    trees.forEach(out::putLong);
+  }
 
-private static Share withTrees(Share share, ByteBuffer in) {
-return switch (share) {
-case Share.Link l -> new Share.Link(l.inode(), l.directory(), trees(in));
-case Share.Unlink u -> new Share.Unlink(u.inode(), u.directory(), trees(in).orElseThrow());
-default -> share;
-};}
+  private static Share withTrees(Share share, ByteBuffer in) {
+    return switch (share) {
+      case Share.Link l -> new Share.Link(l.inode(), l.directory(), trees(in));
+      case Share.Unlink u -> new Share.Unlink(u.inode(), u.directory(), trees(in).orElseThrow());
+      default -> share;
+    };
+  }
 
-private static Optional<List<Long>> trees(ByteBuffer in) {
-int count = in.get();
-return count < 0 ? Optional.empty() : Optional.of(Stream.generate(in::getLong).limit(count).toList());
-}
+  private static Optional<List<Long>> trees(ByteBuffer in) {
+    int count = in.get();
+    return count < 0
+        ? Optional.empty()
+        : Optional.of(Stream.generate(in::getLong).limit(count).toList());
+  }
 }

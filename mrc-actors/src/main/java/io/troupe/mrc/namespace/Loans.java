@@ -89,15 +89,16 @@ public final class Loans {
         account, b -> b.trading(total.minus(b.received()).atLeast(Amount.NONE), Amount.NONE));
   }
 
-  /** See {@link VolumeCommand.Collect}.
- *
- * @param orphaned used by unlinked files whose close is expected
- */
+  /**
+   * See {@link VolumeCommand.Collect}.
+   *
+   * @param orphaned used by unlinked files whose close is expected
+   */
   public Returned giveBack(Account account, Amount lent, Amount orphaned) {
     borrowed(account, lent);
     accounts.change(account, b -> b.trading(Amount.NONE, b.room(false).atLeast(Amount.NONE)));
     Balance b = accounts.records().balance(account);
     Amount expected = b.vouched().plus(orphaned);
-return new Returned(b.given(), b.taken(), expected.bytes(), expected.files());
+    return new Returned(b.given(), b.taken(), expected.bytes(), expected.files());
   }
 }

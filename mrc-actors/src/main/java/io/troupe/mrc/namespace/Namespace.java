@@ -1,6 +1,5 @@
 package io.troupe.mrc.namespace;
 
-import io.troupe.actors.volume.LinkPage;
 import io.troupe.actors.access.Protection;
 import io.troupe.actors.across.Climbed;
 import io.troupe.actors.across.Share;
@@ -23,6 +22,7 @@ import io.troupe.actors.volume.AttributeRules;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.FilesFound;
+import io.troupe.actors.volume.LinkPage;
 import io.troupe.actors.volume.NameFound;
 import io.troupe.mrc.placement.DirectoryPlacement;
 import java.util.ArrayList;
@@ -266,15 +266,19 @@ public final class Namespace {
         .orElseGet(() -> Result.failed(Errno.ENOENT, "no inode " + inode));
   }
 
-  public Parents parents() { return new Parents(tree, records); }
+  public Parents parents() {
+    return new Parents(tree, records);
+  }
 
-/** See {@link io.troupe.actors.volume.VolumeCommand.FindLinks}. */
-public LinkPage links(long firstInode, long lastInode, long directory, long cookie) {
-try (Records.View now = records.view()) {
-return new Parents(new Tree(partition, now.records()), now.records()).links(firstInode, lastInode, directory, cookie);
-}}
+  /** See {@link io.troupe.actors.volume.VolumeCommand.FindLinks}. */
+  public LinkPage links(long firstInode, long lastInode, long directory, long cookie) {
+    try (Records.View now = records.view()) {
+      return new Parents(new Tree(partition, now.records()), now.records())
+          .links(firstInode, lastInode, directory, cookie);
+    }
+  }
 
-public QuotaRecords quotas() {
+  public QuotaRecords quotas() {
     return new QuotaRecords(partition, records);
   }
 

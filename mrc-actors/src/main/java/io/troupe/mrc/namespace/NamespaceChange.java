@@ -1,7 +1,5 @@
 package io.troupe.mrc.namespace;
 
-import java.util.function.LongConsumer;
-import io.troupe.actors.volume.LinkCount;
 import io.troupe.actors.across.Share;
 import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.across.Vote;
@@ -24,6 +22,7 @@ import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.CreatedFile;
 import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.LinkCount;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.RenameMode;
 import io.troupe.actors.volume.Sighting;
@@ -37,6 +36,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 import java.util.function.LongPredicate;
 
@@ -198,20 +198,30 @@ public final class NamespaceChange {
    * io.troupe.actors.directory.Protocol#GRANTS}.
    */
   public void noteParents() {
-    noteParents(inode -> {}); }
+    noteParents(inode -> {});
+  }
 
-/** As {@link #noteParents()}, and reports each change to the names of a file without a parent. */
-public void noteParents(LongConsumer relinked) { tree.noteParents(relinked); }
+  /** As {@link #noteParents()}, and reports each change to the names of a file without a parent. */
+  public void noteParents(LongConsumer relinked) {
+    tree.noteParents(relinked);
+  }
 
-public Parents parents() { return new Parents(tree, overlay); }
+  public Parents parents() {
+    return new Parents(tree, overlay);
+  }
 
-/** Sets the parent of a file that has none, if the tally covers all its names. */
-public void setParent(Parents.Tally found) {
-tree.inode(found.inode()).filter(r -> r.parent() == 0 && r.attributes().nlink() == found.names()).filter(r -> !tree.isHeld(found.inode())).ifPresent(r -> tree.putUnseen(r.inDirectory(found.directorySum())));
-}
+  /** Sets the parent of a file that has none, if the tally covers all its names. */
+  public void setParent(Parents.Tally found) {
+    tree.inode(found.inode())
+        .filter(r -> r.parent() == 0 && r.attributes().nlink() == found.names())
+        .filter(r -> !tree.isHeld(found.inode()))
+        .ifPresent(r -> tree.putUnseen(r.inDirectory(found.directorySum())));
+  }
 
-/** See {@link Parents#areComplete}. */
-public void markParentsComplete() { overlay.put(Table.QUOTA, parents().completeKey(), QuotaRecords.encode()); }
+  /** See {@link Parents#areComplete}. */
+  public void markParentsComplete() {
+    overlay.put(Table.QUOTA, parents().completeKey(), QuotaRecords.encode());
+  }
 
   /** Whether those of these names that this partition has are as they were. */
   public boolean areAsSeen(List<Sighting> sightings) {
@@ -227,9 +237,11 @@ public void markParentsComplete() { overlay.put(Table.QUOTA, parents().completeK
   }
 
   /** See {@link VolumeCommand.CountLinks}. */
-public Result<Done> countLinks(long top, List<LinkCount> counts) { return tree.boundaryLinks().count(top, counts); }
+  public Result<Done> countLinks(long top, List<LinkCount> counts) {
+    return tree.boundaryLinks().count(top, counts);
+  }
 
-public Accounts accounts() {
+  public Accounts accounts() {
     return tree.accounts();
   }
 

@@ -1,50 +1,83 @@
 package io.troupe.mrc.namespace;
 
-import java.util.List;
 import io.troupe.actors.volume.LinkPage;
 import java.util.ArrayList;
+import java.util.List;
+
 /** Finds the files that do not record their parent directory, and their names, in bounded steps. */
 public final class Parents {
 
-/** Records per step: a few milliseconds. */
-public static final int STEP = 2_000;
+  /** Records per step: a few milliseconds. */
+  public static final int STEP = 2_000;
 
-/** A step of a scan through the inodes, which continues after {@code lastSeen}. */
-public record Missing(List<Long> inodes, long lastSeen, boolean last) {}
+  /** A step of a scan through the inodes, which continues after {@code lastSeen}. */
+  public record Missing(List<Long> inodes, long lastSeen, boolean last) {}
 
-/** How many names of a file were found, and the sum of their directories. */
-public record Tally(long inode, int names, long directorySum) {
-public Tally plus(long directory) { return new Tally(inode, names + 1, directorySum + directory); }
+  /** How many names of a file were found, and the sum of their directories. */
+  public record Tally(long inode, int names, long directorySum) {
+    public Tally plus(long directory) {
+      return new Tally(inode, names + 1, directorySum + directory);
+    }
+  }
+
+  private final Tree tree;
+  private final Records records;
+
+  Parents(Tree tree, Records records) {
+    this.tree = tree;
+    this.records = records;
+  }
+
+  /** Whether an earlier scan has found a parent in every file. */
+  public boolean areComplete() {
+    return records.get(Table.QUOTA, completeKey()).isPresent();
+  }
+
+  byte[] completeKey() {
+    return tree.keys.within(tree.partition, 1).put(QuotaRecords.PARENTS_COMPLETE).array();
+  }
+
+  /** Scans the inodes after this one, or from the first for 0. */
+  public Missing missing(long afterInode) {
+    List<InodeRecord> seen = new ArrayList<>();
+    records.scan(
+        Table.INODE,
+        afterInode == 0
+            ? tree.keys.firstOf(tree.partition)
+            : Keys.after(tree.keys.inode(afterInode)),
+        tree.keys.endOf(tree.partition),
+        (key, value) ->
+            seen.add(InodeCodec.decode(Keys.inodeIn(key), value)) && seen.size() < STEP);
+    return new Missing(
+        seen.stream()
+            .filter(r -> r.parent() == 0 && r.attributes().nlink() > 0)
+            .map(r -> r.attributes().inode())
+            .toList(),
+        seen.isEmpty() ? afterInode : seen.getLast().attributes().inode(),
+        seen.size() < STEP);
+  }
+
+  /** See {@link io.troupe.actors.volume.VolumeCommand.FindLinks}. */
+  public LinkPage links(long firstInode, long lastInode, long directory, long cookie) {
+    record Entry(long directory, Dentry dentry) {}
+    List<Entry> seen = new ArrayList<>();
+    records.scan(
+        Table.DENTRY,
+        directory == 0
+            ? tree.keys.firstOf(tree.partition)
+            : Keys.after(tree.keys.dentry(directory, cookie)),
+        tree.keys.endOf(tree.partition),
+        (key, value) ->
+            seen.add(new Entry(Keys.inodeIn(key), Dentry.decode(Keys.cookieIn(key), value)))
+                && seen.size() < STEP);
+    List<LinkPage.Link> links =
+        seen.stream()
+            .filter(e -> e.dentry().inode() >= firstInode && e.dentry().inode() <= lastInode)
+            .filter(e -> !tree.isHeld(e.directory(), e.dentry().name()))
+            .map(e -> new LinkPage.Link(e.directory(), e.dentry().inode()))
+            .toList();
+    return seen.size() < STEP
+        ? new LinkPage(links, 0, 0, true)
+        : new LinkPage(links, seen.getLast().directory(), seen.getLast().dentry().cookie(), false);
+  }
 }
-
-private final Tree tree;
-private final Records records;
-
-Parents(Tree tree, Records records) { this.tree = tree; this.records = records; }
-
-/** Whether an earlier scan has found a parent in every file. */
-public boolean areComplete() { return records.get(Table.QUOTA, completeKey()).isPresent(); }
-
-byte[] completeKey() { return tree.keys.within(tree.partition, 1).put(QuotaRecords.PARENTS_COMPLETE).array(); }
-
-/** Scans the inodes after this one, or from the first for 0. */
-public Missing missing(long afterInode) {
-List<InodeRecord> seen = new ArrayList<>();
-records.scan(Table.INODE, afterInode == 0 ? tree.keys.firstOf(tree.partition) : Keys.after(tree.keys.inode(afterInode)), tree.keys.endOf(tree.partition),
-(key, value) -> seen.add(InodeCodec.decode(Keys.inodeIn(key), value)) && seen.size() < STEP);
-return new Missing(seen.stream().filter(r -> r.parent() == 0 && r.attributes().nlink() > 0).map(r -> r.attributes().inode()).toList(),
-seen.isEmpty() ? afterInode : seen.getLast().attributes().inode(), seen.size() < STEP);
-}
-
-/** See {@link io.troupe.actors.volume.VolumeCommand.FindLinks}. */
-public LinkPage links(long firstInode, long lastInode, long directory, long cookie) {
-record Entry(long directory, Dentry dentry) {}
-List<Entry> seen = new ArrayList<>();
-records.scan(Table.DENTRY, directory == 0 ? tree.keys.firstOf(tree.partition) : Keys.after(tree.keys.dentry(directory, cookie)), tree.keys.endOf(tree.partition),
-(key, value) -> seen.add(new Entry(Keys.inodeIn(key), Dentry.decode(Keys.cookieIn(key), value))) && seen.size() < STEP);
-List<LinkPage.Link> links = seen.stream()
-.filter(e -> e.dentry().inode() >= firstInode && e.dentry().inode() <= lastInode)
-.filter(e -> !tree.isHeld(e.directory(), e.dentry().name()))
-.map(e -> new LinkPage.Link(e.directory(), e.dentry().inode())).toList();
-return seen.size() < STEP ? new LinkPage(links, 0, 0, true) : new LinkPage(links, seen.getLast().directory(), seen.getLast().dentry().cookie(), false);
-}}

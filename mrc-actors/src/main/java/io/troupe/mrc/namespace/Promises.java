@@ -141,10 +141,12 @@ record Promises(TreeChange tree, FileTime now, Removal removal) {
   }
 
   private Optional<Errno> flawOfBoundary(Share.Link link, InodeRecord file) {
-return link.trees().filter(trees -> !tree.boundaryLinks().mayLink(file.attributes(), trees)).map(trees -> Errno.EXDEV);
-}
+    return link.trees()
+        .filter(trees -> !tree.boundaryLinks().mayLink(file.attributes(), trees))
+        .map(trees -> Errno.EXDEV);
+  }
 
-private static final Optional<Errno> NONE = Optional.empty();
+  private static final Optional<Errno> NONE = Optional.empty();
 
   /** What an entry led to a moment ago and is gone calls for another look. */
   private Optional<Errno> flawUnless(long inode, Function<InodeRecord, Optional<Errno>> look) {
@@ -212,7 +214,11 @@ private static final Optional<Errno> NONE = Optional.empty();
       case Share.Entry e -> carryOut(e);
       case Share.Make m -> {} // It is there since it was promised.
       case Share.Link l ->
-          tree.inode(l.inode()).ifPresent(r -> Creation.addLink(tree, r, l.directory(), l.trees().orElse(r.attributes().trees()), now));
+          tree.inode(l.inode())
+              .ifPresent(
+                  r ->
+                      Creation.addLink(
+                          tree, r, l.directory(), l.trees().orElse(r.attributes().trees()), now));
       case Share.Unlink u ->
           tree.inode(u.inode()).ifPresent(r -> removal.dropLink(r, u.directory(), u.trees()));
       case Share.RemoveDirectory d -> tree.inode(d.inode()).ifPresent(removal::removeInode);

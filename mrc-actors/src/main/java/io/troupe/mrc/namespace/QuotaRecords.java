@@ -43,9 +43,9 @@ public final class QuotaRecords {
   private static final byte LOAN = 3;
   private static final byte ALLOWANCE = 4;
   static final byte RESERVATION = 5;
-private static final byte PREALLOCATED = 6;
-private static final byte NAMES_INSIDE = 7;
-static final byte PARENTS_COMPLETE = 8;
+  private static final byte PREALLOCATED = 6;
+  private static final byte NAMES_INSIDE = 7;
+  static final byte PARENTS_COMPLETE = 8;
   private static final int ACCOUNT_BYTES = 10;
   private static final int PAGE = 2_000;
   private static final Account.Kind[] KINDS = Account.Kind.values();
@@ -124,14 +124,18 @@ static final byte PARENTS_COMPLETE = 8;
   }
 
   /** The bytes that an inode counts with: its size, or its preallocated length. */
-public long chargedBytes(Attributes a) {
-return a.isRegular() ? get(preallocatedKey(a.inode())).map(ByteBuffer::getLong).orElse(a.sizeBytes()) : 0;
-}
+  public long chargedBytes(Attributes a) {
+    return a.isRegular()
+        ? get(preallocatedKey(a.inode())).map(ByteBuffer::getLong).orElse(a.sizeBytes())
+        : 0;
+  }
 
-/** Empty unless the file is known to have names outside the tree as well. */
-Optional<Long> namesInside(long inode, long tree) { return get(namesInsideKey(inode, tree)).map(ByteBuffer::getLong); }
+  /** Empty unless the file is known to have names outside the tree as well. */
+  Optional<Long> namesInside(long inode, long tree) {
+    return get(namesInsideKey(inode, tree)).map(ByteBuffer::getLong);
+  }
 
-/** The files that have any. */
+  /** The files that have any. */
   public List<Long> vouchedFiles() {
     List<Long> all = new ArrayList<>();
     records.scan(
@@ -247,11 +251,19 @@ Optional<Long> namesInside(long inode, long tree) { return get(namesInsideKey(in
         .putLong(account.id());
   }
 
-  byte[] preallocatedKey(long inode) { return keys.within(partition, 1 + Long.BYTES).put(PREALLOCATED).putLong(inode).array(); }
+  byte[] preallocatedKey(long inode) {
+    return keys.within(partition, 1 + Long.BYTES).put(PREALLOCATED).putLong(inode).array();
+  }
 
-byte[] namesInsideKey(long inode, long tree) { return keys.within(partition, 1 + 2 * Long.BYTES).put(NAMES_INSIDE).putLong(inode).putLong(tree).array(); }
+  byte[] namesInsideKey(long inode, long tree) {
+    return keys.within(partition, 1 + 2 * Long.BYTES)
+        .put(NAMES_INSIDE)
+        .putLong(inode)
+        .putLong(tree)
+        .array();
+  }
 
-byte[] vouchersKey(long inode) {
+  byte[] vouchersKey(long inode) {
     return keys.within(partition, 1 + Long.BYTES).put(VOUCHERS).putLong(inode).array();
   }
 

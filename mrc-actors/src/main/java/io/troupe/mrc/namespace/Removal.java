@@ -134,17 +134,18 @@ final class Removal {
    * @param directory that had it; 0 where that is not known
    * @param trees the subtrees of that directory
    */
-  void dropLink(InodeRecord r, long directory, List<Long> trees) { tree.namesChange(r);
+  void dropLink(InodeRecord r, long directory, List<Long> trees) {
+    tree.namesChange(r);
     InodeRecord less = r.linked(-1, now);
     long inode = r.attributes().inode();
     if (less.attributes().nlink() > 0) {
       InodeRecord left = directory == 0 ? less.inDirectory(0) : less.renamed(directory, 0);
-tree.put(tree.boundaryLinks().changed(left, trees, -1));
+      tree.put(tree.boundaryLinks().changed(left, trees, -1));
     } else if (r.attributes().isRegular()) {
       int marks = tree.marks(inode);
       if (r.pendingCut().isPresent() || mayBeOpen.test(inode) || (marks & Marks.HANDED) != 0) {
         // The File entity will know when it may go. Until then the gate needs its last directory.
-tree.put(r.parent() == 0 && tree.notesParents() ? less.inDirectory(directory) : less);
+        tree.put(r.parent() == 0 && tree.notesParents() ? less.inDirectory(directory) : less);
         tree.markOrphan(inode);
         unlinked.add(inode);
       } else {

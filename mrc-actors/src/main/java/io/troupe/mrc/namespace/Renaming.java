@@ -100,7 +100,8 @@ record Renaming(TreeChange tree, FileTime now, Removal removal) {
                 now,
                 now,
                 Optional.of(now),
-                directory.attributes().trees()), tree.notesParents() ? directory.attributes().inode() : 0,
+                directory.attributes().trees()),
+            tree.notesParents() ? directory.attributes().inode() : 0,
             OptionalLong.empty(),
             Optional.empty(),
             Optional.empty()));

@@ -1,6 +1,5 @@
 package io.troupe.mrc.namespace;
 
-import java.util.function.LongConsumer;
 import io.troupe.actors.across.Share;
 import io.troupe.actors.across.TransactionId;
 import io.troupe.actors.delegation.Subjects;
@@ -13,6 +12,7 @@ import io.troupe.actors.volume.OperationId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.LongConsumer;
 
 /** Typed changes of the records of one partition. */
 final class TreeChange extends Tree {
@@ -20,7 +20,7 @@ final class TreeChange extends Tree {
   private final Effects effects = new Effects();
   private final Accounts accounts;
   private boolean notesParents;
-private LongConsumer relinked = inode -> {};
+  private LongConsumer relinked = inode -> {};
 
   TreeChange(PartitionId partition, Overlay overlay) {
     super(partition, overlay);
@@ -28,17 +28,26 @@ private LongConsumer relinked = inode -> {};
     this.accounts = new Accounts(partition, overlay);
   }
 
-  BoundaryLinks boundaryLinks() { return new BoundaryLinks(this, overlay); }
+  BoundaryLinks boundaryLinks() {
+    return new BoundaryLinks(this, overlay);
+  }
 
-Accounts accounts() {
+  Accounts accounts() {
     return accounts;
   }
 
   /** From now on: all nodes keep it up. */
-  void noteParents(LongConsumer listener) { notesParents = true; relinked = listener; }
+  void noteParents(LongConsumer listener) {
+    notesParents = true;
+    relinked = listener;
+  }
 
-/** To be called when a name of the file is added, removed or moved. */
-void namesChange(InodeRecord file) { if (file.parent() == 0) { relinked.accept(file.attributes().inode()); } }
+  /** To be called when a name of the file is added, removed or moved. */
+  void namesChange(InodeRecord file) {
+    if (file.parent() == 0) {
+      relinked.accept(file.attributes().inode());
+    }
+  }
 
   /** Whether new files know their directory. */
   boolean notesParents() {
@@ -299,7 +308,8 @@ void namesChange(InodeRecord file) { if (file.parent() == 0) { relinked.accept(f
    *
    * @param from 0 where that is not known
    */
-  InodeRecord moved(InodeRecord r, long from, long to) { namesChange(r);
+  InodeRecord moved(InodeRecord r, long from, long to) {
+    namesChange(r);
     if (r.isDirectory() || r.attributes().nlink() == 1) {
       return r.parent() != 0 || notesParents ? r.inDirectory(to) : r;
     }

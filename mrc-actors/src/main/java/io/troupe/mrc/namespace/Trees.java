@@ -10,8 +10,9 @@ import java.util.stream.Stream;
 
 /**
  * A tree is a directory with a quota or a key of its own. Each inode below it says so, has that
- * from its directory when it is made, and keeps it: nothing is moved or linked out of a tree, except for {@link BoundaryLinks}.
- * What was there before is told by a client that walks through it.
+ * from its directory when it is made, and keeps it: nothing is moved or linked out of a tree,
+ * except for {@link BoundaryLinks}. What was there before is told by a client that walks through
+ * it.
  */
 record Trees(TreeChange tree) {
   /** See {@link VolumeCommand.Enclose}. */

@@ -42,7 +42,8 @@ public final class Vouchers {
   }
 
   /** Returns the file if its quotas allow that length. */
-private Result<Attributes> withRoom(long inode, long reachBytes) { Result<InodeRecord> found = Namespace.existing(tree, inode);
+  private Result<Attributes> withRoom(long inode, long reachBytes) {
+    Result<InodeRecord> found = Namespace.existing(tree, inode);
     if (!(found instanceof Result.Ok<InodeRecord>(InodeRecord r))) {
       return Namespace.failure(found);
     }
@@ -52,20 +53,27 @@ private Result<Attributes> withRoom(long inode, long reachBytes) { Result<InodeR
           Errno.EINVAL, "inode " + file.inode() + " cannot have " + reachBytes + " bytes");
     }
     Optional<Result.Failed<Done>> lack = accounts.refusalToReach(file, reachBytes);
-    return lack.isPresent() ? lack.get().as() : Result.ok(file); }
+    return lack.isPresent() ? lack.get().as() : Result.ok(file);
+  }
 
-/** See {@link VolumeCommand.Vouch#preallocates}. */
-public Result<Voucher> preallocate(long inode, long lengthBytes) {
-Result<Attributes> found = withRoom(inode, lengthBytes);
-if (!(found instanceof Result.Ok<Attributes>(Attributes file))) { return Namespace.failure(found); }
-if (accounts.counts(inode)) { accounts.preallocate(file, lengthBytes); }
-return Result.ok(new Voucher(file.truncateEpoch(), lengthBytes));
-}
+  /** See {@link VolumeCommand.Vouch#preallocates}. */
+  public Result<Voucher> preallocate(long inode, long lengthBytes) {
+    Result<Attributes> found = withRoom(inode, lengthBytes);
+    if (!(found instanceof Result.Ok<Attributes>(Attributes file))) {
+      return Namespace.failure(found);
+    }
+    if (accounts.counts(inode)) {
+      accounts.preallocate(file, lengthBytes);
+    }
+    return Result.ok(new Voucher(file.truncateEpoch(), lengthBytes));
+  }
 
-/** See {@link VolumeCommand.Vouch}. */
-public Result<Voucher> vouch(VolumeCommand.Writer writer, long reachBytes, long spareBytes) {
-Result<Attributes> found = withRoom(writer.inode(), reachBytes);
-if (!(found instanceof Result.Ok<Attributes>(Attributes file))) { return Namespace.failure(found); }
+  /** See {@link VolumeCommand.Vouch}. */
+  public Result<Voucher> vouch(VolumeCommand.Writer writer, long reachBytes, long spareBytes) {
+    Result<Attributes> found = withRoom(writer.inode(), reachBytes);
+    if (!(found instanceof Result.Ok<Attributes>(Attributes file))) {
+      return Namespace.failure(found);
+    }
     long left = accounts.roomBytes(file) - Math.max(0, reachBytes - accounts.reach(file));
     long reach =
         reachBytes

@@ -1,6 +1,5 @@
 package io.troupe.mrc.volume;
 
-import java.util.function.LongConsumer;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.PartitionId;
@@ -28,6 +27,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 
 /**
@@ -67,8 +67,8 @@ final class Batches {
     /** Runs an action after {@link QueuedChange#ROOM_PAUSE}. */
     void pause(Runnable action);
 
-/** A file has lost its last name, and frees its quota with its last close. */
-default void orphaned(long inode) {}
+    /** A file has lost its last name, and frees its quota with its last close. */
+    default void orphaned(long inode) {}
   }
 
   /** What batches have to know of open files, and tell. */
@@ -167,7 +167,8 @@ default void orphaned(long inode) {}
   }
 
   /** From the next batch on; see {@link NamespaceChange#noteParents}. */
-  void noteParents(LongConsumer listener) { relinked = Optional.of(listener);
+  void noteParents(LongConsumer listener) {
+    relinked = Optional.of(listener);
   }
 
   /** Names the batch that is on its way to the disk, if any. */
@@ -302,7 +303,9 @@ default void orphaned(long inode) {}
       NamespaceChange change =
           new NamespaceChange(
               partition, overlay, FileTime.of(now), placing, directories, openers::mayBeOpen);
-      if (relinked.isPresent()) { change.noteParents(relinked.get()); }
+      if (relinked.isPresent()) {
+        change.noteParents(relinked.get());
+      }
       List<QueuedChange<?>> batch = new ArrayList<>();
       boolean spoilt = false;
       List<Runnable> batchAnswers = new ArrayList<>();
@@ -347,7 +350,7 @@ default void orphaned(long inode) {}
       }
       for (long inode : change.unlinked()) {
         lender.orphaned(inode);
-batchAnswers.add(() -> openers.unlinked(inode));
+        batchAnswers.add(() -> openers.unlinked(inode));
       }
       List<Tree.Garbage> discarded = change.discarded();
       if (!discarded.isEmpty()) {

@@ -43,7 +43,8 @@ final class Lending implements Batches.Lender {
 
   private final int self;
   private final int partitions;
-  private final QuotaRecords records; private final RecentOrphans orphans;
+  private final QuotaRecords records;
+  private final RecentOrphans orphans;
   private final Surroundings around;
   private final Consumer<QueuedChange<?>> changes;
 
@@ -64,11 +65,14 @@ final class Lending implements Batches.Lender {
   Lending(
       PartitionId partition,
       int partitions,
-      QuotaRecords records, RecentOrphans orphans, Surroundings around,
+      QuotaRecords records,
+      RecentOrphans orphans,
+      Surroundings around,
       Consumer<QueuedChange<?>> changes) {
     this.self = partition.number();
     this.partitions = partitions;
-    this.records = records; this.orphans = orphans;
+    this.records = records;
+    this.orphans = orphans;
     this.around = around;
     this.changes = changes;
   }
@@ -91,9 +95,12 @@ final class Lending implements Batches.Lender {
     around.later(QueuedChange.ROOM_PAUSE, action);
   }
 
-  @Override public void orphaned(long inode) { orphans.add(inode); }
+  @Override
+  public void orphaned(long inode) {
+    orphans.add(inode);
+  }
 
-/** Whether a change may be waiting for allowances to come back, so that none is to be granted. */
+  /** Whether a change may be waiting for allowances to come back, so that none is to be granted. */
   boolean isScarce(Account account) {
     return scarce.containsKey(account);
   }
@@ -174,7 +181,10 @@ final class Lending implements Batches.Lender {
     wantedBack(c.account());
     changes.accept(
         QueuedChange.<Returned>reclaiming(
-                n -> Result.ok(n.loans().giveBack(c.account(), c.lent(), orphans.usage(c.account()))), c.replyTo()::tell)
+                n ->
+                    Result.ok(
+                        n.loans().giveBack(c.account(), c.lent(), orphans.usage(c.account()))),
+                c.replyTo()::tell)
             .synced());
   }
 
@@ -277,11 +287,13 @@ final class Lending implements Batches.Lender {
       return Optional.of(
           answers.values().stream()
               .map(Returned::vouched)
-              .reduce(n.accounts().records().balance(account).vouched(), Amount::plus).plus(orphans.usage(account)));
+              .reduce(n.accounts().records().balance(account).vouched(), Amount::plus)
+              .plus(orphans.usage(account)));
     }
 
     /**
-     * @param vouched what vouchers, allowances and recent orphans hold in all partitions; empty if unknown
+     * @param vouched what vouchers, allowances and recent orphans hold in all partitions; empty if
+     *     unknown
      */
     private void end(Optional<Amount> vouched) {
       List<Waiter> later = Optional.ofNullable(next.remove(account)).orElse(List.of());

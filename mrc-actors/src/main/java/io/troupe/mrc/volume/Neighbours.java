@@ -1,8 +1,8 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.across.Climbed;
 import io.troupe.actors.across.TransactionId;
+import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -54,7 +54,7 @@ final class Neighbours implements LocalPartition {
   private record Held(VolumeCommand.Asked command, Runnable again, long asked) {}
 
   private List<Held> held = new ArrayList<>();
-private boolean peersCheckLinks;
+  private boolean peersCheckLinks;
 
   /** When the request was asked for that is tried again just now. */
   private Optional<Long> replayed = Optional.empty();
@@ -147,9 +147,9 @@ private boolean peersCheckLinks;
       return false;
     }
     if (attempt.isPresent() && joins(change, attempt.get())) {
-return true; // the attempt that began the transaction logs its outcome
-}
-Optional<Spread> spread = spread(change);
+      return true; // the attempt that began the transaction logs its outcome
+    }
+    Optional<Spread> spread = spread(change);
     spread.ifPresent(
         s ->
             coordinator.begin(
@@ -200,9 +200,11 @@ Optional<Spread> spread = spread(change);
     }
   }
 
-  boolean isUnderWay(Attempt attempt) { return coordinator.isUnderWay(attempt.operation()); }
+  boolean isUnderWay(Attempt attempt) {
+    return coordinator.isUnderWay(attempt.operation());
+  }
 
-/** Whether an earlier attempt is under way together with others, which answers this one, too. */
+  /** Whether an earlier attempt is under way together with others, which answers this one, too. */
   boolean joins(VolumeCommand.Change change, Attempt attempt) {
     return isUnderWay(attempt) && coordinator.join(attempt, spread(change).orElseThrow().answer());
   }
@@ -270,10 +272,14 @@ Optional<Spread> spread = spread(change);
 
   // ---- for transactions
 
-void useProtocol(int protocol) { peersCheckLinks = protocol >= Protocol.RESILIENCE; }
+  void useProtocol(int protocol) {
+    peersCheckLinks = protocol >= Protocol.RESILIENCE;
+  }
 
-@Override public boolean peersCheckLinks() { return peersCheckLinks; }
-
+  @Override
+  public boolean peersCheckLinks() {
+    return peersCheckLinks;
+  }
 
   @Override
   public int partition() {

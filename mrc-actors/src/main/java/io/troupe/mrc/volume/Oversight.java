@@ -1,6 +1,5 @@
 package io.troupe.mrc.volume;
 
-import java.util.function.Predicate;
 import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -14,6 +13,7 @@ import io.troupe.mrc.namespace.Outcome;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 
 /**
  * What goes with a client's change: that the names are still as they were when it was allowed, and
@@ -22,10 +22,13 @@ import java.util.function.Consumer;
 final class Oversight {
   private final Consumer<QueuedChange<?>> changes;
   private final Predicate<Attempt> isUnderWay;
-private boolean audits;
+  private boolean audits;
 
-  /** @param isUnderWay whether an earlier attempt has begun a transaction across partitions */
-Oversight(Consumer<QueuedChange<?>> changes, Predicate<Attempt> isUnderWay) { this.isUnderWay = isUnderWay;
+  /**
+   * @param isUnderWay whether an earlier attempt has begun a transaction across partitions
+   */
+  Oversight(Consumer<QueuedChange<?>> changes, Predicate<Attempt> isUnderWay) {
+    this.isUnderWay = isUnderWay;
     this.changes = changes;
   }
 
@@ -62,7 +65,9 @@ Oversight(Consumer<QueuedChange<?>> changes, Predicate<Attempt> isUnderWay) { th
           Result<T> result = inner.get();
           if (!(result instanceof Result.Failed<T> f) || !NamespaceChange.isInterim(f.errno())) {
             entry.ifPresent(e -> n.audit(e.endedWith(result)));
-          } else if (f.errno() == Errno.EXDEV && !(command instanceof VolumeCommand.CreateFile) && attempt.filter(isUnderWay).isEmpty()) {
+          } else if (f.errno() == Errno.EXDEV
+              && !(command instanceof VolumeCommand.CreateFile)
+              && attempt.filter(isUnderWay).isEmpty()) {
             entry.ifPresent(e -> n.audit(e.endedWith(AuditEntry.BEGUN)));
           }
           return result;

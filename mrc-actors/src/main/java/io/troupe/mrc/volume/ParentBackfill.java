@@ -1,23 +1,24 @@
 package io.troupe.mrc.volume;
 
-import org.slf4j.LoggerFactory;
-import java.util.List;
-import io.troupe.lsm.StoreException;
-import java.util.function.Consumer;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
-import io.troupe.actors.volume.LinkPage;
-import io.troupe.actors.id.PartitionId;
-import io.troupe.mrc.namespace.NamespaceChange;
-import io.troupe.mrc.namespace.Namespace;
-import java.time.Duration;
-import org.slf4j.Logger;
-import java.util.NavigableMap;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.volume.LinkPage;
 import io.troupe.actors.volume.VolumeCommand;
-import java.util.function.Function;
-import java.util.TreeMap;
+import io.troupe.lsm.StoreException;
+import io.troupe.mrc.namespace.Namespace;
+import io.troupe.mrc.namespace.NamespaceChange;
 import io.troupe.mrc.namespace.Parents;
+import java.time.Duration;
+import java.util.List;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
 /**
  * Records the parent directory in the files of release 0.1, which the gate needs to check paths.
  *
@@ -26,109 +27,191 @@ import io.troupe.mrc.namespace.Parents;
  * change meanwhile is left to the next round. Rounds repeat until no file lacks a parent.
  */
 final class ParentBackfill {
-private static final Logger LOG = LoggerFactory.getLogger(ParentBackfill.class);
+  private static final Logger LOG = LoggerFactory.getLogger(ParentBackfill.class);
 
-/** Files per scan of all partitions: about 25 MB. */
-private static final int MAX_TALLIES = 250_000;
+  /** Files per scan of all partitions: about 25 MB. */
+  private static final int MAX_TALLIES = 250_000;
 
-private static final Duration FIRST_PAUSE = Duration.ofMillis(200);
+  private static final Duration FIRST_PAUSE = Duration.ofMillis(200);
 
-/** The pause between rounds doubles up to 51 s. */
-private static final int MAX_DOUBLINGS = 8;
+  /** The pause between rounds doubles up to 51 s. */
+  private static final int MAX_DOUBLINGS = 8;
 
-private final PartitionId partition;
-private final int partitions;
-private final Namespace namespace;
-private final Surroundings around;
-private final Consumer<QueuedChange<?>> changes;
-private final NavigableMap<Long, Parents.Tally> tallies = new TreeMap<>();
-private boolean isEnabled;
-private boolean isRunning;
-private int rounds;
+  private final PartitionId partition;
+  private final int partitions;
+  private final Namespace namespace;
+  private final Surroundings around;
+  private final Consumer<QueuedChange<?>> changes;
+  private final NavigableMap<Long, Parents.Tally> tallies = new TreeMap<>();
+  private boolean isEnabled;
+  private boolean isRunning;
+  private int rounds;
 
-ParentBackfill(PartitionId partition, int partitions, Namespace namespace, Surroundings around, Consumer<QueuedChange<?>> changes) {
-this.partition = partition; this.partitions = partitions; this.namespace = namespace; this.around = around; this.changes = changes; }
+  ParentBackfill(
+      PartitionId partition,
+      int partitions,
+      Namespace namespace,
+      Surroundings around,
+      Consumer<QueuedChange<?>> changes) {
+    this.partition = partition;
+    this.partitions = partitions;
+    this.namespace = namespace;
+    this.around = around;
+    this.changes = changes;
+  }
 
-/** To be called once all nodes support the backfill; further calls do nothing. */
-void enable() {
-if (!isEnabled) { isEnabled = true;
-if (!namespace.parents().areComplete()) { start(); } }
+  /** To be called once all nodes support the backfill; further calls do nothing. */
+  void enable() {
+    if (!isEnabled) {
+      isEnabled = true;
+      if (!namespace.parents().areComplete()) {
+        start();
+      }
+    }
+  }
+
+  /** Also called when the gate meets a file without a parent. */
+  void start() {
+    if (isEnabled && !isRunning) {
+      isRunning = true;
+      rounds = 0;
+      check(0);
+    }
+  }
+
+  /** The names of a file are changing, which invalidates its tally. */
+  void relinked(long inode) {
+    tallies.remove(inode);
+  }
+
+  private void check(long afterInode) {
+    Parents.Missing missing;
+    try {
+      missing = namespace.parents().missing(afterInode);
+    } catch (StoreException e) {
+      LOG.warn("partition={} event=parent-backfill-failed cause=\"{}\"", partition, e.toString());
+      nextRound();
+      return;
+    }
+    if (!missing.inodes().isEmpty()) {
+      LOG.info("partition={} event=parent-backfill round={}", partition, rounds + 1);
+      resolveLocal(LinkPage.START);
+    } else if (!missing.last()) {
+      around.later(Duration.ZERO, () -> check(missing.lastSeen()));
+    } else {
+      finish(afterInode != 0);
+    }
+  }
+
+  /** A partition that is checked in one step is not worth a commit. */
+  private void finish(boolean isLarge) {
+    if (rounds > 0) {
+      LOG.info("partition={} event=parent-backfill-finished", partition);
+    }
+    if (isLarge) {
+      commit(
+          n -> {
+            n.markParentsComplete();
+            return Done.DONE;
+          },
+          done -> isRunning = false);
+    } else {
+      isRunning = false;
+    }
+  }
+
+  private void resolveLocal(LinkPage after) {
+    commit(
+        n -> {
+          LinkPage page = n.parents().links(0, Long.MAX_VALUE, after.directory(), after.cookie());
+          page.links().forEach(l -> n.setParent(new Parents.Tally(l.inode(), 1, l.directory())));
+          return page;
+        },
+        page -> {
+          if (page.last()) {
+            select(0);
+          } else {
+            resolveLocal(page);
+          }
+        });
+  }
+
+  /** Selects within a batch: earlier changes are committed before the scan, later ones reported. */
+  private void select(long afterInode) {
+    commit(
+        n -> {
+          Parents.Missing missing = n.parents().missing(afterInode);
+          missing.inodes().forEach(inode -> tallies.put(inode, new Parents.Tally(inode, 0, 0)));
+          return missing;
+        },
+        missing -> {
+          Runnable next = missing.last() ? this::nextRound : () -> select(missing.lastSeen());
+          if (missing.last() || tallies.size() >= MAX_TALLIES) {
+            tally(0, LinkPage.START, next);
+          } else {
+            next.run();
+          }
+        });
+  }
+
+  private void tally(int source, LinkPage after, Runnable next) {
+    if (source == partitions || tallies.isEmpty()) {
+      store(next);
+      return;
+    }
+    long first = tallies.firstKey();
+    long last = tallies.lastKey();
+    around.<LinkPage>ask(
+        source,
+        r -> new VolumeCommand.FindLinks(first, last, after.directory(), after.cookie(), r),
+        answer -> {
+          if (answer instanceof Result.Ok<LinkPage>(LinkPage page)) {
+            for (LinkPage.Link link : page.links()) {
+              tallies.computeIfPresent(link.inode(), (inode, t) -> t.plus(link.directory()));
+            }
+            if (!page.last()) {
+              tally(source, page, next);
+              return;
+            }
+          }
+          // An unavailable partition only leaves the tallies of its own names incomplete.
+          tally(source + 1, LinkPage.START, next);
+        });
+  }
+
+  private void store(Runnable next) {
+    if (tallies.isEmpty()) {
+      next.run();
+      return;
+    }
+    commit(
+        n -> {
+          List<Parents.Tally> some = tallies.values().stream().limit(Parents.STEP).toList();
+          some.forEach(n::setParent);
+          return some;
+        },
+        stored -> {
+          stored.forEach(t -> tallies.remove(t.inode()));
+          store(next);
+        });
+  }
+
+  private void nextRound() {
+    tallies.clear();
+    around.later(FIRST_PAUSE.multipliedBy(1L << Math.min(rounds++, MAX_DOUBLINGS)), () -> check(0));
+  }
+
+  /** Continues after the requests that have arrived meanwhile. A failure ends the round. */
+  private <T> void commit(Function<NamespaceChange, T> step, Consumer<T> next) {
+    changes.accept(
+        QueuedChange.<T>reclaiming(
+            n -> n.isLive() ? Result.ok(step.apply(n)) : Result.failed(Errno.ENOENT),
+            result -> {
+              if (result instanceof Result.Ok<T>(T value)) {
+                around.later(Duration.ZERO, () -> next.accept(value));
+              } else {
+                nextRound();
+              }
+            }));
+  }
 }
-
-/** Also called when the gate meets a file without a parent. */
-void start() { if (isEnabled && !isRunning) { isRunning = true; rounds = 0; check(0); } }
-
-/** The names of a file are changing, which invalidates its tally. */
-void relinked(long inode) { tallies.remove(inode); }
-
-private void check(long afterInode) {
-Parents.Missing missing;
-try { missing = namespace.parents().missing(afterInode); } catch (StoreException e) {
-LOG.warn("partition={} event=parent-backfill-failed cause=\"{}\"", partition, e.toString());
-nextRound(); return; }
-if (!missing.inodes().isEmpty()) {
-LOG.info("partition={} event=parent-backfill round={}", partition, rounds + 1);
-resolveLocal(LinkPage.START);
-} else if (!missing.last()) { around.later(Duration.ZERO, () -> check(missing.lastSeen())); }
-else { finish(afterInode != 0); }
-}
-
-/** A partition that is checked in one step is not worth a commit. */
-private void finish(boolean isLarge) {
-if (rounds > 0) { LOG.info("partition={} event=parent-backfill-finished", partition); }
-if (isLarge) { commit(n -> { n.markParentsComplete(); return Done.DONE; }, done -> isRunning = false); } else { isRunning = false; }
-}
-
-private void resolveLocal(LinkPage after) {
-commit(n -> {
-LinkPage page = n.parents().links(0, Long.MAX_VALUE, after.directory(), after.cookie());
-page.links().forEach(l -> n.setParent(new Parents.Tally(l.inode(), 1, l.directory())));
-return page;
-}, page -> { if (page.last()) { select(0); } else { resolveLocal(page); } });
-}
-
-/** Selects within a batch: earlier changes are committed before the scan, later ones reported. */
-private void select(long afterInode) {
-commit(n -> {
-Parents.Missing missing = n.parents().missing(afterInode);
-missing.inodes().forEach(inode -> tallies.put(inode, new Parents.Tally(inode, 0, 0)));
-return missing;
-}, missing -> {
-Runnable next = missing.last() ? this::nextRound : () -> select(missing.lastSeen());
-if (missing.last() || tallies.size() >= MAX_TALLIES) { tally(0, LinkPage.START, next); } else { next.run(); }
-});
-}
-
-private void tally(int source, LinkPage after, Runnable next) {
-if (source == partitions || tallies.isEmpty()) { store(next); return; }
-long first = tallies.firstKey();
-long last = tallies.lastKey();
-around.<LinkPage>ask(source, r -> new VolumeCommand.FindLinks(first, last, after.directory(), after.cookie(), r), answer -> {
-if (answer instanceof Result.Ok<LinkPage>(LinkPage page)) {
-for (LinkPage.Link link : page.links()) { tallies.computeIfPresent(link.inode(), (inode, t) -> t.plus(link.directory())); }
-if (!page.last()) { tally(source, page, next); return; }
-}
-// An unavailable partition only leaves the tallies of its own names incomplete.
-tally(source + 1, LinkPage.START, next);
-});
-}
-
-private void store(Runnable next) {
-if (tallies.isEmpty()) { next.run(); return; }
-commit(n -> {
-List<Parents.Tally> some = tallies.values().stream().limit(Parents.STEP).toList();
-some.forEach(n::setParent);
-return some;
-}, stored -> { stored.forEach(t -> tallies.remove(t.inode())); store(next); });
-}
-
-private void nextRound() {
-tallies.clear();
-around.later(FIRST_PAUSE.multipliedBy(1L << Math.min(rounds++, MAX_DOUBLINGS)), () -> check(0));
-}
-
-/** Continues after the requests that have arrived meanwhile. A failure ends the round. */
-private <T> void commit(Function<NamespaceChange, T> step, Consumer<T> next) {
-changes.accept(QueuedChange.<T>reclaiming(n -> n.isLive() ? Result.ok(step.apply(n)) : Result.failed(Errno.ENOENT),
-result -> { if (result instanceof Result.Ok<T>(T value)) { around.later(Duration.ZERO, () -> next.accept(value)); } else { nextRound(); } }));
-}}

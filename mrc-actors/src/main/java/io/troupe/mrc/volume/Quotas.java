@@ -145,11 +145,16 @@ final class Quotas {
   }
 
   /** Synced, because a later fsync of the unchanged file does not reach the MRC. */
-void preallocate(VolumeCommand.Vouch c) {
-changes.accept(QueuedChange.<Voucher>growing(n -> n.vouchers().preallocate(c.writer().inode(), c.reachBytes()), c.replyTo()::tell).patient().synced());
-}
+  void preallocate(VolumeCommand.Vouch c) {
+    changes.accept(
+        QueuedChange.<Voucher>growing(
+                n -> n.vouchers().preallocate(c.writer().inode(), c.reachBytes()),
+                c.replyTo()::tell)
+            .patient()
+            .synced());
+  }
 
-/** The file has a voucher, which ends if its writer is gone. */
+  /** The file has a voucher, which ends if its writer is gone. */
   void vouched(long inode) {
     vouched.add(inode);
     sweepLater();

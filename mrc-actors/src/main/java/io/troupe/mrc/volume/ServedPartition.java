@@ -56,8 +56,8 @@ final class ServedPartition {
   private final Oversight oversight = new Oversight(this::change, this::isUnderWay);
   private final Lending lending;
   private final Quotas quotas;
-private final ParentBackfill parents;
-private int clusterProtocol;
+  private final ParentBackfill parents;
+  private int clusterProtocol;
 
   /**
    * Begins to serve; the records do not count yet.
@@ -150,7 +150,13 @@ private int clusterProtocol;
     this.sizes = delegating.sizes();
     this.changes = new ChangeRules(opens, neighbours, touched, sizes);
     this.lending =
-        new Lending(partition, directories.partitions(), namespace.quotas(), new RecentOrphans(namespace, clock), around, this::change);
+        new Lending(
+            partition,
+            directories.partitions(),
+            namespace.quotas(),
+            new RecentOrphans(namespace, clock),
+            around,
+            this::change);
     // The size of a closed file may still be in the backlog of the mount that holds it.
     LongPredicate mayGrow =
         inode -> opens.mayBeInUse(inode, Optional.empty()) || grants().isHeldAlone(inode);
@@ -167,8 +173,9 @@ private int clusterProtocol;
             quotas,
             clock);
 
-    this.parents = new ParentBackfill(partition, directories.partitions(), namespace, around, this::change);
-this.watchers = new Watchers(around, this::change);
+    this.parents =
+        new ParentBackfill(partition, directories.partitions(), namespace, around, this::change);
+    this.watchers = new Watchers(around, this::change);
     this.batches =
         new Batches(
             partition,
@@ -190,8 +197,10 @@ this.watchers = new Watchers(around, this::change);
   }
 
   /** What the directory says of the volume now. */
-  void goBy(VolumePolicy policy, int protocol) { boolean isUpgrade = clusterProtocol < protocol;
-clusterProtocol = protocol; neighbours.useProtocol(protocol);
+  void goBy(VolumePolicy policy, int protocol) {
+    boolean isUpgrade = clusterProtocol < protocol;
+    clusterProtocol = protocol;
+    neighbours.useProtocol(protocol);
     policy.durability().ifPresent(batches::goBy);
     quotas.switchOn(policy.features().contains(VolumeFeature.QUOTAS));
     oversight.audit(policy.features().contains(VolumeFeature.AUDIT));
@@ -201,12 +210,16 @@ clusterProtocol = protocol; neighbours.useProtocol(protocol);
     if (protocol >= Protocol.RESILIENCE) {
       grants().claims().startRecording();
     }
-if (isUpgrade && protocol >= Protocol.RESILIENCE) { batches.whenCertain(() -> unasked(parents::enable), Optional.empty()); }
+    if (isUpgrade && protocol >= Protocol.RESILIENCE) {
+      batches.whenCertain(() -> unasked(parents::enable), Optional.empty());
+    }
   }
 
-  private boolean isUnderWay(Attempt attempt) { return neighbours.isUnderWay(attempt); }
+  private boolean isUnderWay(Attempt attempt) {
+    return neighbours.isUnderWay(attempt);
+  }
 
-Batches batches() {
+  Batches batches() {
     return batches;
   }
 
@@ -302,10 +315,14 @@ Batches batches() {
               QueuedChange.<Integer>growing(
                       n -> n.enclose(c.tree(), c.parent(), c.inodes()), c.replyTo()::tell)
                   .by(Author.NOBODY));
-      case VolumeCommand.CountLinks c -> change(QueuedChange.<Done>growing(n -> n.countLinks(c.tree(), c.counts()), c.replyTo()::tell).by(Author.NOBODY));
-case VolumeCommand.SetQuota c -> quotas.set(c);
-      case VolumeCommand.Vouch c when c.preallocates() && clusterProtocol >= Protocol.RESILIENCE -> quotas.preallocate(c);
-case VolumeCommand.Vouch c -> quotas.vouch(c);
+      case VolumeCommand.CountLinks c ->
+          change(
+              QueuedChange.<Done>growing(n -> n.countLinks(c.tree(), c.counts()), c.replyTo()::tell)
+                  .by(Author.NOBODY));
+      case VolumeCommand.SetQuota c -> quotas.set(c);
+      case VolumeCommand.Vouch c when c.preallocates() && clusterProtocol >= Protocol.RESILIENCE ->
+          quotas.preallocate(c);
+      case VolumeCommand.Vouch c -> quotas.vouch(c);
       case VolumeCommand.ReturnVoucher c -> quotas.giveBack(c);
       case VolumeCommand.Allow c -> quotas.allow(c);
       case VolumeCommand.ReturnAllowances c ->
@@ -362,8 +379,12 @@ case VolumeCommand.Vouch c -> quotas.vouch(c);
                   .synced());
       case VolumeCommand.FindFiles c ->
           c.replyTo().tell(Result.ok(namespace.filesAt(c.osd(), c.afterInode())));
-      case VolumeCommand.FindLinks c -> c.replyTo().tell(Result.ok(namespace.links(c.firstInode(), c.lastInode(), c.directory(), c.cookie())));
-case VolumeCommand.FindName c ->
+      case VolumeCommand.FindLinks c ->
+          c.replyTo()
+              .tell(
+                  Result.ok(
+                      namespace.links(c.firstInode(), c.lastInode(), c.directory(), c.cookie())));
+      case VolumeCommand.FindName c ->
           c.replyTo().tell(Result.ok(namespace.nameOf(c.inode(), c.directory(), c.cookie())));
       case VolumeCommand.ReleaseOrphan c -> {
         // Seen in the batch: somebody may open it before that.
@@ -395,10 +416,12 @@ case VolumeCommand.FindName c ->
         boolean isAlone = opens.hasNoOtherOpener(c.inode(), delegating.grants().session(reader));
         c.replyTo().tell(namespace.describe(c.inode()).map(d -> d.withNoOtherOpener(isAlone)));
       } else if (read instanceof VolumeCommand.GetProtection c) {
-Result<Protection> found = namespace.protection(c.inode(), c.name());
-c.replyTo().tell(found);
-if (found instanceof Result.Ok<Protection>(Protection p) && p.lacksParent()) { parents.start(); }
-} else {
+        Result<Protection> found = namespace.protection(c.inode(), c.name());
+        c.replyTo().tell(found);
+        if (found instanceof Result.Ok<Protection>(Protection p) && p.lacksParent()) {
+          parents.start();
+        }
+      } else {
         Reads.answer(read, namespace);
       }
     }

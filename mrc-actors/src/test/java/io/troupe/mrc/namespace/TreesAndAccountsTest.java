@@ -225,21 +225,22 @@ final class TreesAndAccountsTest {
     assertThat(AuditLog.decode(stored)).isEqualTo(entry);
   }
 
-@Test void preallocatedQuotaOutlastsTheCloseAndEndsWithATruncate() {
-limit(Account.VOLUME, new Amount(100, 0));
-long file = volume.file("f");
-long other = volume.file("other");
+  @Test
+  void preallocatedQuotaOutlastsTheCloseAndEndsWithATruncate() {
+    limit(Account.VOLUME, new Amount(100, 0));
+    long file = volume.file("f");
+    long other = volume.file("other");
 
-volume.refused(Errno.EDQUOT, n -> n.vouchers().preallocate(file, 101));
-volume.done(n -> n.vouchers().preallocate(file, 60));
-volume.done(n -> Result.ok(n.vouchers().sweep(file, false)));
-volume.refused(Errno.EDQUOT, n -> n.beginTruncate(other, 41, 0));
-volume.grow(other, 40);
-volume.done(n -> n.vouchers().vouch(writer(file, 1, 1), 60, 0));
-volume.grow(file, 10);
-assertThat(balance(Account.VOLUME).taken().bytes()).isEqualTo(100);
+    volume.refused(Errno.EDQUOT, n -> n.vouchers().preallocate(file, 101));
+    volume.done(n -> n.vouchers().preallocate(file, 60));
+    volume.done(n -> Result.ok(n.vouchers().sweep(file, false)));
+    volume.refused(Errno.EDQUOT, n -> n.beginTruncate(other, 41, 0));
+    volume.grow(other, 40);
+    volume.done(n -> n.vouchers().vouch(writer(file, 1, 1), 60, 0));
+    volume.grow(file, 10);
+    assertThat(balance(Account.VOLUME).taken().bytes()).isEqualTo(100);
 
-volume.done(n -> n.beginTruncate(file, 10, 0));
-assertThat(balance(Account.VOLUME).taken().bytes()).isEqualTo(50);
-}
+    volume.done(n -> n.beginTruncate(file, 10, 0));
+    assertThat(balance(Account.VOLUME).taken().bytes()).isEqualTo(50);
+  }
 }

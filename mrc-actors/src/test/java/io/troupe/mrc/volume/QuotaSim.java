@@ -9,61 +9,33 @@ import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
-import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
-import io.troupe.actors.fs.ReplicaLocation;
-import io.troupe.actors.fs.StripingPolicy;
-import io.troupe.actors.fs.XLocSet;
-import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.FileId;
-import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
-import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.QuotaScope;
 import io.troupe.actors.quota.Voucher;
-import io.troupe.actors.replica.SyncedEnd;
-import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.Attempt;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.actors.volume.FileDescription;
-import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.MetadataDurability;
 import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.actors.volume.VolumePolicy;
-import io.troupe.lsm.pekko.RecordChange;
-import io.troupe.mrc.namespace.MapRecords;
 import io.troupe.mrc.namespace.Namespace;
 import io.troupe.mrc.namespace.Table;
-import io.troupe.mrc.namespace.Tree;
-import io.troupe.mrc.placement.ByLevels;
-import io.troupe.mrc.placement.DirectoryPlacement;
 import java.nio.ByteBuffer;
-import java.time.Clock;
-import java.time.Duration;
-import java.time.Instant;
-import java.time.InstantSource;
-import java.time.ZoneOffset;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
-import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.function.BooleanSupplier;
-import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -91,26 +63,29 @@ final class QuotaSim {
     DEFERS_WITHOUT_ALLOWANCE
   }
 
-private final Random random;
-private final Flaw flaw;
-private final SimPartitions cluster;
-private final List<Long> directories = new ArrayList<>();
-private int busy;
+  private final Random random;
+  private final Flaw flaw;
+  private final SimPartitions cluster;
+  private final List<Long> directories = new ArrayList<>();
+  private int busy;
 
-QuotaSim(long seed, Flaw flaw) {
-this.random = new Random(seed);
-this.flaw = flaw;
-this.cluster = new SimPartitions(random, 1 + random.nextInt(4), Protocol.NEWEST);
-cluster.syncs = flaw != Flaw.SYNCS_NOTHING;
-cluster.drops = asked -> flaw == Flaw.COLLECTS_NOTHING && asked instanceof VolumeCommand.Collect;
-cluster.invariant = () -> assertThat(used().atMost(LIMIT)).as("within the limit").isEqualTo(used());
-}
+  QuotaSim(long seed, Flaw flaw) {
+    this.random = new Random(seed);
+    this.flaw = flaw;
+    this.cluster = new SimPartitions(random, 1 + random.nextInt(4), Protocol.NEWEST);
+    cluster.syncs = flaw != Flaw.SYNCS_NOTHING;
+    cluster.drops =
+        asked -> flaw == Flaw.COLLECTS_NOTHING && asked instanceof VolumeCommand.Collect;
+    cluster.invariant =
+        () -> assertThat(used().atMost(LIMIT)).as("within the limit").isEqualTo(used());
+  }
 
   void run() {
     List<Long> files = new ArrayList<>();
     for (int i = 0; i < WRITERS; i++) {
       long directory =
-          cluster.<Attributes>now(
+          cluster
+              .<Attributes>now(
                   0,
                   r ->
                       new VolumeCommand.MakeDirectory(
@@ -119,7 +94,8 @@ cluster.invariant = () -> assertThat(used().atMost(LIMIT)).as("within the limit"
               .inode();
       directories.add(directory);
       files.add(
-          cluster.<Attributes>now(
+          cluster
+              .<Attributes>now(
                   directory,
                   r ->
                       new VolumeCommand.MakeNode(
@@ -129,7 +105,8 @@ cluster.invariant = () -> assertThat(used().atMost(LIMIT)).as("within the limit"
     }
     for (SimPartitions.Node node : cluster.nodes.reversed()) {
       assertThat(
-              cluster.<Boolean>now(
+              cluster
+                  .<Boolean>now(
                       (long) node.id.number() << PartitionId.INODE_BITS,
                       r -> new VolumeCommand.SetQuota(ACCOUNT, LIMIT, r))
                   .orThrow())
@@ -152,7 +129,8 @@ cluster.invariant = () -> assertThat(used().atMost(LIMIT)).as("within the limit"
   /** All bytes that are left come by a chown, of which the other partitions have to hear. */
   private void giveAway(long directory, List<Long> files) {
     long gift =
-        cluster.<Attributes>now(
+        cluster
+            .<Attributes>now(
                 directory,
                 r ->
                     new VolumeCommand.MakeNode(
@@ -160,7 +138,8 @@ cluster.invariant = () -> assertThat(used().atMost(LIMIT)).as("within the limit"
             .orThrow()
             .inode();
     truncate(gift, LIMIT.bytes() - used().bytes()).orThrow();
-    cluster.<Attributes>now(
+    cluster
+        .<Attributes>now(
             gift,
             r -> new VolumeCommand.SetAttributes(gift, AttributeChange.NONE.withUid(USER.uid()), r))
         .orThrow();
@@ -174,13 +153,14 @@ cluster.invariant = () -> assertThat(used().atMost(LIMIT)).as("within the limit"
   }
 
   /** Includes the preallocated length. */
-private long size(long file) {
+  private long size(long file) {
     Namespace records = cluster.node(file).namespace();
-return records.quotas().chargedBytes(records.attributes(file).orThrow());
+    return records.quotas().chargedBytes(records.attributes(file).orThrow());
   }
 
   private Result<FileDescription> truncate(long file, long size) {
-    return cluster.now(file, r -> new VolumeCommand.BeginTruncate(file, size, Optional.empty(), 0, r));
+    return cluster.now(
+        file, r -> new VolumeCommand.BeginTruncate(file, size, Optional.empty(), 0, r));
   }
 
   private static void isOverQuota(Result<?> result) {
@@ -260,10 +240,11 @@ return records.quotas().chargedBytes(records.attributes(file).orThrow());
             r -> new VolumeCommand.BeginTruncate(file, size, Optional.empty(), 0, r),
             result -> next());
       } else if (dice == 6) {
-long end = random.nextInt(300);
-VolumeCommand.Writer writer = new VolumeCommand.Writer(file, 0, 1);
-cluster.<Voucher>ask(file, r -> new VolumeCommand.Vouch(writer, end, 0, r, true), result -> next());
-} else if (dice < 10) {
+        long end = random.nextInt(300);
+        VolumeCommand.Writer writer = new VolumeCommand.Writer(file, 0, 1);
+        cluster.<Voucher>ask(
+            file, r -> new VolumeCommand.Vouch(writer, end, 0, r, true), result -> next());
+      } else if (dice < 10) {
         write();
       } else {
         defer();
@@ -294,7 +275,8 @@ cluster.<Voucher>ask(file, r -> new VolumeCommand.Vouch(writer, end, 0, r, true)
                 VolumeCommand.Reserve::new,
                 numbers -> {
                   if (numbers instanceof Result.Ok<Reserved>(Reserved reserved)) {
-                    cluster.after(random.nextInt(200), newFile(holder, reserved, wanted.bytes(), giveBack));
+                    cluster.after(
+                        random.nextInt(200), newFile(holder, reserved, wanted.bytes(), giveBack));
                   } else {
                     giveBack.run();
                   }
@@ -339,7 +321,10 @@ cluster.<Voucher>ask(file, r -> new VolumeCommand.Vouch(writer, end, 0, r, true)
 
     /** What a partition has vouched for may be lost with its power, and the writes with it. */
     private void write() {
-      long end = cluster.node(file).namespace().attributes(file).orThrow().sizeBytes() + 1 + random.nextInt(150);
+      long end =
+          cluster.node(file).namespace().attributes(file).orThrow().sizeBytes()
+              + 1
+              + random.nextInt(150);
       long incarnation = cluster.node(file).life.incarnation.number();
       VolumeCommand.Writer asking = new VolumeCommand.Writer(file, id, ++number);
       long spare = random.nextInt(300);
@@ -393,5 +378,4 @@ cluster.<Voucher>ask(file, r -> new VolumeCommand.Vouch(writer, end, 0, r, true)
           });
     }
   }
-
 }

@@ -1,112 +1,150 @@
 package io.troupe.mrc.volume;
 
-import io.troupe.actors.volume.Attempt;
-import org.junit.jupiter.api.Test;
-import java.util.List;
-import io.troupe.actors.volume.RenameMode;
-import io.troupe.actors.quota.Account;
-import io.troupe.actors.fs.Attributes;
-import io.troupe.actors.volume.OperationId;
-import io.troupe.actors.quota.Amount;
-import java.util.ArrayList;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.troupe.actors.audit.AuditEntry;
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
-import io.troupe.actors.errors.Result;
-import io.troupe.actors.volume.VolumeCommand;
-import io.troupe.actors.fs.Name;
-import io.troupe.actors.volume.FileDescription;
-import org.junit.jupiter.params.provider.CsvSource;
-import io.troupe.actors.volume.VolumeFeature;
-import io.troupe.actors.errors.Done;
-import io.troupe.actors.fs.FileTime;
-import java.util.Optional;
 import io.troupe.actors.directory.Protocol;
-import java.util.Random;
-import io.troupe.actors.quota.Voucher;
-import io.troupe.actors.volume.LinkCount;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Amount;
+import io.troupe.actors.quota.Voucher;
+import io.troupe.actors.volume.Attempt;
+import io.troupe.actors.volume.FileDescription;
+import io.troupe.actors.volume.LinkCount;
+import io.troupe.actors.volume.OperationId;
+import io.troupe.actors.volume.RenameMode;
+import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumeFeature;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.Random;
 import java.util.UUID;
 import java.util.function.Supplier;
-import static org.assertj.core.api.Assertions.assertThat;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
 /** Quotas and the audit log, within a partition and across two. */
 final class QuotasAndAuditTest {
-private static final Name F = Name.of("f");
-private static final Name G = Name.of("g");
+  private static final Name F = Name.of("f");
+  private static final Name G = Name.of("g");
 
-private final SimPartitions cluster = new SimPartitions(new Random(1), 2, Protocol.NEWEST);
+  private final SimPartitions cluster = new SimPartitions(new Random(1), 2, Protocol.NEWEST);
 
-private static String outcome(Result<?> result) { return result instanceof Result.Failed<?> f ? f.errno().name() : "ok"; }
+  private static String outcome(Result<?> result) {
+    return result instanceof Result.Failed<?> f ? f.errno().name() : "ok";
+  }
 
-private Attributes attributes(long inode) { cluster.runFor(100); return cluster.node(inode).namespace().attributes(inode).orThrow(); }
+  private Attributes attributes(long inode) {
+    cluster.runFor(100);
+    return cluster.node(inode).namespace().attributes(inode).orThrow();
+  }
 
-private void enclose(long tree, long file, FileTime ctime) {
-for (long inode : List.of(tree, file)) { cluster.<Integer>now(inode, r -> new VolumeCommand.Enclose(tree, 0, List.of(inode), r)).orThrow(); }
-List<LinkCount> counts = List.of(new LinkCount(file, ctime, 1));
-cluster.<Done>now(file, r -> new VolumeCommand.CountLinks(tree, counts, r)).orThrow();
+  private void enclose(long tree, long file, FileTime ctime) {
+    for (long inode : List.of(tree, file)) {
+      cluster
+          .<Integer>now(inode, r -> new VolumeCommand.Enclose(tree, 0, List.of(inode), r))
+          .orThrow();
+    }
+    List<LinkCount> counts = List.of(new LinkCount(file, ctime, 1));
+    cluster.<Done>now(file, r -> new VolumeCommand.CountLinks(tree, counts, r)).orThrow();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 0", "0, 1", "1, 0", "1, 1"})
+  void aFileLeavesASubtreeWithItsLastNameThere(int insidePartition, int outsidePartition) {
+    long inside = cluster.directoryIn(insidePartition);
+    long outside = cluster.directoryIn(outsidePartition);
+    long file = cluster.file(cluster.directoryIn(0), F);
+    cluster.link(file, inside, F).orThrow();
+    enclose(inside, file, attributes(file).ctime());
+
+    cluster.link(file, outside, G).orThrow();
+    cluster.link(file, inside, G).orThrow();
+    cluster.unlink(inside, F);
+    assertThat(attributes(file).trees()).containsExactly(inside);
+
+    cluster.file(inside, F);
+    cluster
+        .<Done>now(
+            inside, r -> new VolumeCommand.Rename(inside, F, inside, G, RenameMode.REPLACE, r))
+        .orThrow();
+    assertThat(attributes(file).trees()).isEmpty();
+    assertThat(outcome(cluster.link(file, inside, F))).isEqualTo("EXDEV");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  void anOutdatedCountOpensNoBoundary(int outsidePartition) {
+    long inside = cluster.directoryIn(0);
+    long file = cluster.file(inside, F);
+    FileTime counted = attributes(file).ctime();
+    cluster.link(file, inside, G).orThrow();
+
+    enclose(inside, file, counted);
+
+    assertThat(outcome(cluster.link(file, cluster.directoryIn(outsidePartition), F)))
+        .isEqualTo("EXDEV");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0, 0", "0, 1", "1, 0"})
+  void aWriterWaitsBrieflyForTheQuotaOfADeletedFile(int deletedPartition, int writtenPartition) {
+    long directory = cluster.directoryIn(deletedPartition);
+    long deleted = cluster.file(directory, F);
+    long written = cluster.file(cluster.directoryIn(writtenPartition), G);
+    for (long inode : List.of(1L << PartitionId.INODE_BITS, 0L)) {
+      cluster
+          .<Boolean>now(
+              inode, r -> new VolumeCommand.SetQuota(Account.VOLUME, Amount.ofBytes(10), r))
+          .orThrow();
+    }
+    cluster
+        .<FileDescription>now(
+            deleted, r -> new VolumeCommand.BeginTruncate(deleted, 10, Optional.empty(), 0, r))
+        .orThrow();
+    VolumeCommand.Writer writer = new VolumeCommand.Writer(written, 1, 1);
+    Supplier<Result<Voucher>> write =
+        () -> cluster.now(written, r -> new VolumeCommand.Vouch(writer, 10, 0, r));
+
+    cluster.unlink(directory, F);
+
+    assertThat(outcome(write.get())).isEqualTo("EBUSY");
+    cluster.runFor(6_000);
+    assertThat(outcome(write.get())).isEqualTo("EDQUOT");
+  }
+
+  @Test
+  void aRepeatedChangeAcrossPartitionsIsAuditedOnce() {
+    long file = cluster.file(cluster.directoryIn(1), F);
+    cluster.runFor(100);
+    cluster.enable(VolumeFeature.AUDIT);
+    List<Result<Attributes>> answers = new ArrayList<>();
+
+    for (int i = 0; i < 3; i++) {
+      Attempt attempt = new Attempt(new OperationId(new UUID(1, 1), 0, 1), i > 0);
+      cluster
+          .node(0)
+          .life
+          .served
+          .ask(
+              new VolumeCommand.Once(
+                  attempt,
+                  new VolumeCommand.Link(file, FileId.ROOT_INODE, G, SimRefs.to(answers::add))));
+    }
+    cluster.runFor(1_000);
+
+    assertThat(answers.stream().map(QuotasAndAuditTest::outcome)).containsExactly("ok", "ok", "ok");
+    assertThat(cluster.node(0).namespace().audit(0).entries())
+        .extracting(AuditEntry::errno)
+        .containsExactly(AuditEntry.BEGUN, 0);
+  }
 }
-
-@ParameterizedTest @CsvSource({"0, 0", "0, 1", "1, 0", "1, 1"})
-void aFileLeavesASubtreeWithItsLastNameThere(int insidePartition, int outsidePartition) {
-long inside = cluster.directoryIn(insidePartition);
-long outside = cluster.directoryIn(outsidePartition);
-long file = cluster.file(cluster.directoryIn(0), F);
-cluster.link(file, inside, F).orThrow();
-enclose(inside, file, attributes(file).ctime());
-
-cluster.link(file, outside, G).orThrow();
-cluster.link(file, inside, G).orThrow();
-cluster.unlink(inside, F);
-assertThat(attributes(file).trees()).containsExactly(inside);
-
-cluster.file(inside, F);
-cluster.<Done>now(inside, r -> new VolumeCommand.Rename(inside, F, inside, G, RenameMode.REPLACE, r)).orThrow();
-assertThat(attributes(file).trees()).isEmpty();
-assertThat(outcome(cluster.link(file, inside, F))).isEqualTo("EXDEV");
-}
-
-@ParameterizedTest @ValueSource(ints = {0, 1})
-void anOutdatedCountOpensNoBoundary(int outsidePartition) {
-long inside = cluster.directoryIn(0);
-long file = cluster.file(inside, F);
-FileTime counted = attributes(file).ctime();
-cluster.link(file, inside, G).orThrow();
-
-enclose(inside, file, counted);
-
-assertThat(outcome(cluster.link(file, cluster.directoryIn(outsidePartition), F))).isEqualTo("EXDEV");
-}
-
-@ParameterizedTest @CsvSource({"0, 0", "0, 1", "1, 0"})
-void aWriterWaitsBrieflyForTheQuotaOfADeletedFile(int deletedPartition, int writtenPartition) {
-long directory = cluster.directoryIn(deletedPartition);
-long deleted = cluster.file(directory, F);
-long written = cluster.file(cluster.directoryIn(writtenPartition), G);
-for (long inode : List.of(1L << PartitionId.INODE_BITS, 0L)) { cluster.<Boolean>now(inode, r -> new VolumeCommand.SetQuota(Account.VOLUME, Amount.ofBytes(10), r)).orThrow(); }
-cluster.<FileDescription>now(deleted, r -> new VolumeCommand.BeginTruncate(deleted, 10, Optional.empty(), 0, r)).orThrow();
-VolumeCommand.Writer writer = new VolumeCommand.Writer(written, 1, 1);
-Supplier<Result<Voucher>> write = () -> cluster.now(written, r -> new VolumeCommand.Vouch(writer, 10, 0, r));
-
-cluster.unlink(directory, F);
-
-assertThat(outcome(write.get())).isEqualTo("EBUSY");
-cluster.runFor(6_000);
-assertThat(outcome(write.get())).isEqualTo("EDQUOT");
-}
-
-@Test void aRepeatedChangeAcrossPartitionsIsAuditedOnce() {
-long file = cluster.file(cluster.directoryIn(1), F);
-cluster.runFor(100);
-cluster.enable(VolumeFeature.AUDIT);
-List<Result<Attributes>> answers = new ArrayList<>();
-
-for (int i = 0; i < 3; i++) {
-Attempt attempt = new Attempt(new OperationId(new UUID(1, 1), 0, 1), i > 0);
-cluster.node(0).life.served.ask(new VolumeCommand.Once(attempt, new VolumeCommand.Link(file, FileId.ROOT_INODE, G, SimRefs.to(answers::add))));
-}
-cluster.runFor(1_000);
-
-assertThat(answers.stream().map(QuotasAndAuditTest::outcome)).containsExactly("ok", "ok", "ok");
-assertThat(cluster.node(0).namespace().audit(0).entries()).extracting(AuditEntry::errno).containsExactly(AuditEntry.BEGUN, 0);
-}}

@@ -1,12 +1,7 @@
 package io.troupe.mrc.volume;
 
-import java.util.function.Predicate;
-import io.troupe.actors.volume.VolumeFeature;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.troupe.actors.delegation.Deferred;
-import io.troupe.actors.delegation.Reserved;
-import io.troupe.actors.delegation.Taken;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -14,7 +9,6 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Caller;
-import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.FileType;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.ReplicaLocation;
@@ -25,39 +19,27 @@ import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.quota.Account;
-import io.troupe.actors.quota.Amount;
-import io.troupe.actors.quota.QuotaScope;
-import io.troupe.actors.quota.Voucher;
 import io.troupe.actors.replica.SyncedEnd;
 import io.troupe.actors.session.SessionEvent;
-import io.troupe.actors.volume.Attempt;
-import io.troupe.actors.volume.AttributeChange;
-import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.MetadataDurability;
-import io.troupe.actors.volume.OperationId;
 import io.troupe.actors.volume.VolumeCommand;
+import io.troupe.actors.volume.VolumeFeature;
 import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.pekko.RecordChange;
 import io.troupe.mrc.namespace.MapRecords;
 import io.troupe.mrc.namespace.Namespace;
-import io.troupe.mrc.namespace.Table;
 import io.troupe.mrc.namespace.Tree;
 import io.troupe.mrc.placement.ByLevels;
 import io.troupe.mrc.placement.DirectoryPlacement;
-import java.nio.ByteBuffer;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.InstantSource;
 import java.time.ZoneOffset;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
-import java.util.Deque;
 import java.util.List;
-import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Random;
 import java.util.UUID;
@@ -66,6 +48,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import org.apache.pekko.actor.typed.ActorRef;
 
@@ -88,54 +71,87 @@ final class SimPartitions {
           10);
   private static final VolumePolicy POLICY =
       new VolumePolicy(STRIPING, 0777, 0, 0).with(MetadataDurability.INTERVAL);
-private static final int MOST_STEPS = 2_000_000;
+  private static final int MOST_STEPS = 2_000_000;
 
-private record Event(long at, long order, Runnable action) {}
+  private record Event(long at, long order, Runnable action) {}
 
-final List<Node> nodes = new ArrayList<>();
-long now = 1_000;
+  final List<Node> nodes = new ArrayList<>();
+  long now = 1_000;
 
-/** Faults happen until this time. While it is 0, every commit is durable. */
-long faultsEnd;
+  /** Faults happen until this time. While it is 0, every commit is durable. */
+  long faultsEnd;
 
-boolean syncs = true;
-Predicate<VolumeCommand.Asked> drops = asked -> false;
+  boolean syncs = true;
+  Predicate<VolumeCommand.Asked> drops = asked -> false;
 
-/** Checked after each commit. */
-Runnable invariant = () -> {};
+  /** Checked after each commit. */
+  Runnable invariant = () -> {};
 
-private final Random random;
-private final PriorityQueue<Event> events = new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::order));
-private final DirectoryPlacement placement;
-private int protocol;
-private VolumePolicy policy = POLICY;
-private long order;
-private long names;
+  private final Random random;
+  private final PriorityQueue<Event> events =
+      new PriorityQueue<>(Comparator.comparingLong(Event::at).thenComparingLong(Event::order));
+  private final DirectoryPlacement placement;
+  private int protocol;
+  private VolumePolicy policy = POLICY;
+  private long order;
+  private long names;
 
-SimPartitions(Random random, int partitions, int protocol) {
-this.random = random; this.protocol = protocol; this.placement = new ByLevels(partitions, 1);
-IntStream.range(0, partitions).forEach(number -> nodes.add(new Node(number)));
-}
+  SimPartitions(Random random, int partitions, int protocol) {
+    this.random = random;
+    this.protocol = protocol;
+    this.placement = new ByLevels(partitions, 1);
+    IntStream.range(0, partitions).forEach(number -> nodes.add(new Node(number)));
+  }
 
-void upgrade() { protocol = Protocol.NEWEST; nodes.forEach(node -> node.life.served.goBy(policy, protocol)); }
+  void upgrade() {
+    protocol = Protocol.NEWEST;
+    nodes.forEach(node -> node.life.served.goBy(policy, protocol));
+  }
 
-void enable(VolumeFeature feature) { policy = policy.with(feature, true); upgrade(); }
+  void enable(VolumeFeature feature) {
+    policy = policy.with(feature, true);
+    upgrade();
+  }
 
-void runFor(long millis) { long end = now + millis; after(millis, () -> {}); runUntil(() -> now >= end); }
+  void runFor(long millis) {
+    long end = now + millis;
+    after(millis, () -> {});
+    runUntil(() -> now >= end);
+  }
 
-long directoryIn(int partition) {
-while (true) {
-long made = this.<Attributes>now(0, r -> new VolumeCommand.MakeDirectory(FileId.ROOT_INODE, name(), 0777, Caller.ROOT, r)).orThrow().inode();
-if (PartitionId.numberOf(made) == partition) { return made; }
-}}
+  long directoryIn(int partition) {
+    while (true) {
+      long made =
+          this.<Attributes>now(
+                  0,
+                  r ->
+                      new VolumeCommand.MakeDirectory(
+                          FileId.ROOT_INODE, name(), 0777, Caller.ROOT, r))
+              .orThrow()
+              .inode();
+      if (PartitionId.numberOf(made) == partition) {
+        return made;
+      }
+    }
+  }
 
-long file(long directory, Name name) {
-return this.<Attributes>now(directory, r -> new VolumeCommand.MakeNode(directory, name, FileType.REGULAR.bits(), 0, Caller.ROOT, r)).orThrow().inode();
-}
+  long file(long directory, Name name) {
+    return this.<Attributes>now(
+            directory,
+            r ->
+                new VolumeCommand.MakeNode(
+                    directory, name, FileType.REGULAR.bits(), 0, Caller.ROOT, r))
+        .orThrow()
+        .inode();
+  }
 
-Result<Attributes> link(long file, long directory, Name name) { return now(directory, r -> new VolumeCommand.Link(file, directory, name, r)); }
+  Result<Attributes> link(long file, long directory, Name name) {
+    return now(directory, r -> new VolumeCommand.Link(file, directory, name, r));
+  }
 
-void unlink(long directory, Name name) { this.<Done>now(directory, r -> new VolumeCommand.Unlink(directory, name, r)).orThrow(); }
+  void unlink(long directory, Name name) {
+    this.<Done>now(directory, r -> new VolumeCommand.Unlink(directory, name, r)).orThrow();
+  }
 
   Name name() {
     return Name.of("n" + ++names);
@@ -171,8 +187,7 @@ void unlink(long directory, Name name) { this.<Done>now(directory, r -> new Volu
   }
 
   /** Where nothing goes wrong. */
-  <T> Result<T> now(
-      long inode, Function<ActorRef<Result<T>>, VolumeCommand.Asked> command) {
+  <T> Result<T> now(long inode, Function<ActorRef<Result<T>>, VolumeCommand.Asked> command) {
     List<Result<T>> answers = new ArrayList<>();
     node(inode).life.served.ask(command.apply(SimRefs.to(answers::add)));
     runUntil(() -> !answers.isEmpty());
@@ -188,8 +203,7 @@ void unlink(long directory, Name name) { this.<Done>now(directory, r -> new Volu
     for (int copies = chance(0.1) ? 2 : 1; copies > 0; copies--) {
       VolumeCommand.Asked asked =
           command.apply(SimRefs.to((Result<T> result) -> send(() -> first.complete(result))));
-      if (!drops.test(asked)
-          || faultsEnd == 0) {
+      if (!drops.test(asked) || faultsEnd == 0) {
         send(() -> node(inode).life.served.ask(asked));
       }
     }
@@ -273,8 +287,7 @@ void unlink(long directory, Name name) { this.<Done>now(directory, r -> new Volu
           () -> {
             node.records.commit(event.changes());
             node.log.add(event.changes());
-            if (faultsEnd == 0
-                || (event instanceof VolumeCommitted && syncs)) {
+            if (faultsEnd == 0 || (event instanceof VolumeCommitted && syncs)) {
               node.synced = node.log.size();
             }
             invariant.run();
@@ -357,4 +370,3 @@ void unlink(long directory, Name name) { this.<Done>now(directory, r -> new Volu
     }
   }
 }
-

@@ -1,10 +1,10 @@
 package io.troupe.node.cli;
 
-import io.troupe.node.runtime.JoinedNode;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.Role;
 import io.troupe.fuse.FuseMount;
 import io.troupe.node.keys.Token;
+import io.troupe.node.runtime.JoinedNode;
 import io.troupe.node.runtime.NodeOptions;
 import io.troupe.node.runtime.NodeRuntime;
 import java.io.IOException;
@@ -94,7 +94,11 @@ final class NodeCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     Optional<Token> token = Optional.empty();
-if (join != null && join.startsWith("@")) { restartWithout(join.substring(1)); } else if (join != null) { token = Optional.of(Token.decode(join)); }
+    if (join != null && join.startsWith("@")) {
+      restartWithout(join.substring(1));
+    } else if (join != null) {
+      token = Optional.of(Token.decode(join));
+    }
     if (token.isEmpty() && (roles.isEmpty() || data == null)) {
       throw new ParameterException(spec.commandLine(), missing());
     }
@@ -147,14 +151,17 @@ if (join != null && join.startsWith("@")) { restartWithout(join.substring(1)); }
   }
 
   /** Takes the defaults of a deleted token file from the data directory. */
-private void restartWithout(String tokenFile) throws IOException {
-data = data == null ? UpCommand.defaultData() : data;
-JoinedNode joined = JoinedNode.in(data).orElseThrow(() -> new CommandFailure(TokenFiles.missing(tokenFile)));
-seeds.addAll(joined.peers());
-if (roles.isEmpty()) { roles = joined.roles().stream().sorted().toList(); }
-}
+  private void restartWithout(String tokenFile) throws IOException {
+    data = data == null ? UpCommand.defaultData() : data;
+    JoinedNode joined =
+        JoinedNode.in(data).orElseThrow(() -> new CommandFailure(TokenFiles.missing(tokenFile)));
+    seeds.addAll(joined.peers());
+    if (roles.isEmpty()) {
+      roles = joined.roles().stream().sorted().toList();
+    }
+  }
 
-private String missing() {
+  private String missing() {
     if (roles.isEmpty() && data == null) {
       return "Missing required options: '--roles=ROLE', '--data=DIR'";
     }

@@ -31,25 +31,34 @@ final class TokenFiles {
       boolean isLoginString = args[0].equals("login") && !args[i - 1].startsWith("-");
       if (args[i].startsWith(JOIN)) {
         expanded[i] = JOIN + joinToken(args[i].substring(JOIN.length()));
-      } else if (args[i - 1].equals("--join")) { expanded[i] = joinToken(args[i]); } else if (isLoginString) {
+      } else if (args[i - 1].equals("--join")) {
+        expanded[i] = joinToken(args[i]);
+      } else if (isLoginString) {
         expanded[i] = token(args[i]);
       }
     }
     return expanded;
   }
 
-  /** Leaves a missing file to {@link NodeCommand}, because a node that has joined needs no token. */
-private static String joinToken(String argument) {
-try { return token(argument); } catch (CommandFailure e) {
-if (e.getCause() instanceof NoSuchFileException) { return argument; }
-throw e; }
-}
+  /**
+   * Leaves a missing file to {@link NodeCommand}, because a node that has joined needs no token.
+   */
+  private static String joinToken(String argument) {
+    try {
+      return token(argument);
+    } catch (CommandFailure e) {
+      if (e.getCause() instanceof NoSuchFileException) {
+        return argument;
+      }
+      throw e;
+    }
+  }
 
-static String missing(String file) {
-return "cannot read " + file + ": no such file; save the output of troupe invite in it";
-}
+  static String missing(String file) {
+    return "cannot read " + file + ": no such file; save the output of troupe invite in it";
+  }
 
-private static String token(String argument) {
+  private static String token(String argument) {
     if (!argument.matches("@[^@].*")) {
       return argument;
     }
@@ -74,8 +83,7 @@ private static String token(String argument) {
     try (InputStream in = Files.newInputStream(Path.of(file))) {
       return new String(in.readNBytes(MAX_BYTES), StandardCharsets.UTF_8);
     } catch (NoSuchFileException e) {
-      throw new CommandFailure(
-          missing(file), e);
+      throw new CommandFailure(missing(file), e);
     } catch (AccessDeniedException e) {
       throw new CommandFailure("cannot read " + file + ": permission denied", e);
     } catch (IOException | InvalidPathException e) {

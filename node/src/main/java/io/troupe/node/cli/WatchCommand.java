@@ -1,7 +1,7 @@
 package io.troupe.node.cli;
 
-import io.troupe.actors.fs.NameText;
 import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.fs.NameText;
 import io.troupe.gateway.client.TroupeVolume;
 import io.troupe.gateway.client.TroupeWatch;
 import io.troupe.gateway.watch.FileChange;
@@ -89,15 +89,17 @@ final class WatchCommand implements Callable<Integer> {
   }
 
   /** Scripts rely on backslashes staying as they are in a path that is valid UTF-8. */
-private static String printable(String path) {
-return NameText.replaceInvalid(path).equals(path) ? path.replaceAll("\\p{Cntrl}", "?") : NameText.escape(path);
-}
+  private static String printable(String path) {
+    return NameText.replaceInvalid(path).equals(path)
+        ? path.replaceAll("\\p{Cntrl}", "?")
+        : NameText.escape(path);
+  }
 
-String line(FileChange change) {
+  String line(FileChange change) {
     String names =
-        change.exactFrom().map(from -> printable(below(from)) + " -> ").orElse("") + printable(below(change.exactPath()));
-    return "%s %-10s %s"
-        .formatted(change.cursor(), kind(change), names);
+        change.exactFrom().map(from -> printable(below(from)) + " -> ").orElse("")
+            + printable(below(change.exactPath()));
+    return "%s %-10s %s".formatted(change.cursor(), kind(change), names);
   }
 
   String json(FileChange change) {

@@ -1,13 +1,14 @@
 package io.troupe.node.runtime;
 
-import java.nio.file.Path;
-import java.io.IOException;
-import java.util.List;
 import io.troupe.actors.directory.Role;
-import java.util.Optional;
-import java.nio.file.Files;
 import io.troupe.actors.security.KeyFile;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Optional;
 import java.util.Set;
+
 /**
  * What replaces the join token of a node that has already joined its cluster.
  *
@@ -16,9 +17,12 @@ import java.util.Set;
  */
 public record JoinedNode(Set<Role> roles, List<String> peers) {
 
-/** Reads a data directory; empty unless its node has a key and has been a member of a cluster. */
-public static Optional<JoinedNode> in(Path data) throws IOException {
-Path key = data.resolve(Enrolment.KEY);
-List<String> peers = new Peers(data).read();
-return peers.isEmpty() || !Files.exists(key) ? Optional.empty() : new KeyFile(key).read().bearer().map(bearer -> new JoinedNode(bearer.roles(), peers));
-}}
+  /** Reads a data directory; empty unless its node has a key and has been a member of a cluster. */
+  public static Optional<JoinedNode> in(Path data) throws IOException {
+    Path key = data.resolve(Enrolment.KEY);
+    List<String> peers = new Peers(data).read();
+    return peers.isEmpty() || !Files.exists(key)
+        ? Optional.empty()
+        : new KeyFile(key).read().bearer().map(bearer -> new JoinedNode(bearer.roles(), peers));
+  }
+}

@@ -70,10 +70,11 @@ final class ArgumentsTest {
     assertThat(parse("info", "f", "--node", "a").getUnmatchedArguments()).isEmpty();
   }
 
-@Test void leavesADeletedTokenFileToTheNode(@TempDir Path dir) {
-String file = "@" + dir.resolve("deleted");
+  @Test
+  void leavesADeletedTokenFileToTheNode(@TempDir Path dir) {
+    String file = "@" + dir.resolve("deleted");
 
-assertThat(TokenFiles.expand("node", "--join", file)).endsWith(file);
-assertThat(TokenFiles.expand("node", "--join=" + file)).endsWith("--join=" + file);
-}
+    assertThat(TokenFiles.expand("node", "--join", file)).endsWith(file);
+    assertThat(TokenFiles.expand("node", "--join=" + file)).endsWith("--join=" + file);
+  }
 }

@@ -1,13 +1,13 @@
 package io.troupe.node.cli;
 
-import java.time.Instant;
-import io.troupe.gateway.watch.FileChange;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.audit.AuditEntry;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.fs.NameText;
 import io.troupe.actors.id.FileId;
+import io.troupe.gateway.watch.FileChange;
+import java.time.Instant;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -47,12 +47,16 @@ final class FileNamesTest {
     assertThat(NameText.escape(Character.toString(0x85))).isEqualTo("\\xc2\\x85");
   }
 
-@Test void watchKeepsInvalidBytes() {
-String path = NameText.decode(new byte[] {'x', (byte) 0xff});
-FileChange change = new FileChange(FileChange.Kind.MOVED, path, Optional.of("a\\b"), 2, Instant.EPOCH, "c");
+  @Test
+  void watchKeepsInvalidBytes() {
+    String path = NameText.decode(new byte[] {'x', (byte) 0xff});
+    FileChange change =
+        new FileChange(FileChange.Kind.MOVED, path, Optional.of("a\\b"), 2, Instant.EPOCH, "c");
 
-assertThat(change.path()).isEqualTo("x\uFFFD");
-assertThat(new WatchCommand().line(change)).endsWith("/a\\b -> /x\\xff");
-assertThat(new WatchCommand().json(change)).contains("\"pathEscaped\":\"/x\\\\xff\"").doesNotContain("fromEscaped");
-}
+    assertThat(change.path()).isEqualTo("x\uFFFD");
+    assertThat(new WatchCommand().line(change)).endsWith("/a\\b -> /x\\xff");
+    assertThat(new WatchCommand().json(change))
+        .contains("\"pathEscaped\":\"/x\\\\xff\"")
+        .doesNotContain("fromEscaped");
+  }
 }

@@ -177,14 +177,18 @@ final class ClosedClusterTest {
     }
   }
 
-@Test @LongTest void aNodeRestartsAfterItsTokenFileIsDeleted() throws IOException {
-try (ClosedCluster cluster = new ClosedCluster(dir)) {
-cluster.startHead(TEST_JVM, "is running", TLS);
-Path token = Files.writeString(dir.resolve("token"), cluster.invite("osd"));
-cluster.node("osd", "--port 0 --join @" + token).terminate();
+  @Test
+  @LongTest
+  void aNodeRestartsAfterItsTokenFileIsDeleted() throws IOException {
+    try (ClosedCluster cluster = new ClosedCluster(dir)) {
+      cluster.startHead(TEST_JVM, "is running", TLS);
+      Path token = Files.writeString(dir.resolve("token"), cluster.invite("osd"));
+      cluster.node("osd", "--port 0 --join @" + token).terminate();
 
-Files.delete(token);
+      Files.delete(token);
 
-assertThat(cluster.node("osd", "--port 0 --join @" + token).readyLine()).contains("roles osd");
-}}
+      assertThat(cluster.node("osd", "--port 0 --join @" + token).readyLine())
+          .contains("roles osd");
+    }
+  }
 }

@@ -216,19 +216,23 @@ final class OpenIdLoginTest {
     assertThat(TestOffice.name(office.byToken(own))).isEqualTo("user.alice");
     assertThat(TestOffice.name(office.byToken(onlyForTroupe))).isEqualTo("user.alice");
     refuses(foreign, "was issued to the application other");
-    refuses(sign(alice().claim("azp", null).claim("client_id", "other"), provider.key), "the application other");
+    refuses(
+        sign(alice().claim("azp", null).claim("client_id", "other"), provider.key),
+        "the application other");
     try (TestOffice lists = TestOffice.forAnybody(provider.settings() + "openid.clients = other")) {
       assertThat(TestOffice.name(lists.byToken(foreign))).isEqualTo("user.alice");
     }
   }
 
-@Test void aTokenWithoutAzpMayHaveOnlyTrustedAudiences() throws Exception {
-String several = sign(alice().claim("azp", null), provider.key);
-String one = sign(alice().claim("azp", null).audience("troupe"), provider.key);
+  @Test
+  void aTokenWithoutAzpMayHaveOnlyTrustedAudiences() throws Exception {
+    String several = sign(alice().claim("azp", null), provider.key);
+    String one = sign(alice().claim("azp", null).audience("troupe"), provider.key);
 
-assertThat(TestOffice.name(office.byToken(one))).isEqualTo("user.alice");
-refuses(several, "has several audiences and no claim azp");
-try (TestOffice lists = TestOffice.forAnybody(provider.settings() + "openid.clients = other")) {
-assertThat(TestOffice.name(lists.byToken(several))).isEqualTo("user.alice");
-}}
+    assertThat(TestOffice.name(office.byToken(one))).isEqualTo("user.alice");
+    refuses(several, "has several audiences and no claim azp");
+    try (TestOffice lists = TestOffice.forAnybody(provider.settings() + "openid.clients = other")) {
+      assertThat(TestOffice.name(lists.byToken(several))).isEqualTo("user.alice");
+    }
+  }
 }

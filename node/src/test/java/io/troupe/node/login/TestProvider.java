@@ -84,7 +84,8 @@ public final class TestProvider implements AutoCloseable {
   JWTClaimsSet.Builder claims(String user) {
     return new JWTClaimsSet.Builder()
         .issuer(issuer)
-        .audience(List.of("other", "troupe")).claim("azp", "troupe")
+        .audience(List.of("other", "troupe"))
+        .claim("azp", "troupe")
         .subject(user)
         .expirationTime(in(3600));
   }

@@ -1,9 +1,9 @@
 package io.troupe.sharding.security;
 
-import io.troupe.actors.directory.Role;
 import io.troupe.actors.access.Capability;
 import io.troupe.actors.access.SecretWanted;
 import io.troupe.actors.ask.Asks;
+import io.troupe.actors.directory.Role;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.XLocSet;
@@ -19,12 +19,12 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.apache.pekko.actor.typed.Props;
+import org.apache.pekko.actor.typed.javadsl.Behaviors;
 import org.apache.pekko.cluster.Cluster;
 import org.apache.pekko.cluster.Member;
-import org.apache.pekko.actor.Address;
-import org.apache.pekko.actor.typed.javadsl.Behaviors;
 
 /**
  * Signs capabilities, and fetches the keys of other nodes that do, by the cluster's connections.
@@ -64,15 +64,17 @@ public final class Signer {
   }
 
   /** Only OSDs verify capabilities. The refusal is temporary: gossip may not have a new OSD yet. */
-private Result<byte[]> answer(SecretWanted wanted) {
-Address asker = wanted.replyTo().path().address();
-for (Member member : Cluster.get(system.classicSystem()).state().getMembers()) {
-if (member.address().equals(asker) && member.hasRole(Role.OSD.label())) { return own(wanted.keyNumber()); }
-}
-return Result.failed(Errno.EAGAIN, asker + " is not a member with role osd");
-}
+  private Result<byte[]> answer(SecretWanted wanted) {
+    Address asker = wanted.replyTo().path().address();
+    for (Member member : Cluster.get(system.classicSystem()).state().getMembers()) {
+      if (member.address().equals(asker) && member.hasRole(Role.OSD.label())) {
+        return own(wanted.keyNumber());
+      }
+    }
+    return Result.failed(Errno.EAGAIN, asker + " is not a member with role osd");
+  }
 
-private Result<byte[]> own(long number) {
+  private Result<byte[]> own(long number) {
     return keys.find(number).<Result<byte[]>>map(Result::ok).orElse(Result.failed(Errno.ENOENT));
   }
 

@@ -1,6 +1,5 @@
 package io.troupe.gateway.watch;
 
-import io.troupe.actors.fs.NameText;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.errors.Result;
@@ -8,6 +7,7 @@ import io.troupe.actors.fs.Caller;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.fs.Name;
+import io.troupe.actors.fs.NameText;
 import io.troupe.actors.fs.ReplicaLocation;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.fs.XLocSet;
@@ -213,15 +213,18 @@ final class TreeWatchSimTest {
         .containsExactly(FileChange.Kind.LOST);
   }
 
-@Test void reportsNamesThatAreNotUtf8WithoutLoss() throws InterruptedException {
-Volume volume = new Volume(1);
-long root = volume.directories.getFirst();
-TreeWatch watch = new TreeWatch(volume, root, Optional.empty());
-Name name = Name.of(new byte[] {(byte) 0xfe});
+  @Test
+  void reportsNamesThatAreNotUtf8WithoutLoss() throws InterruptedException {
+    Volume volume = new Volume(1);
+    long root = volume.directories.getFirst();
+    TreeWatch watch = new TreeWatch(volume, root, Optional.empty());
+    Name name = Name.of(new byte[] {(byte) 0xfe});
 
-long made = volume.commit(n -> n.makeDirectory(root, name, 0755, Caller.ROOT)).orThrow().inode();
-volume.commit(n -> n.makeDirectory(made, name, 0755, Caller.ROOT));
+    long made =
+        volume.commit(n -> n.makeDirectory(root, name, 0755, Caller.ROOT)).orThrow().inode();
+    volume.commit(n -> n.makeDirectory(made, name, 0755, Caller.ROOT));
 
-assertThat(watch.next().stream().map(c -> NameText.escape(c.exactPath()))).containsExactly("\\xfe", "\\xfe/\\xfe");
-}
+    assertThat(watch.next().stream().map(c -> NameText.escape(c.exactPath())))
+        .containsExactly("\\xfe", "\\xfe/\\xfe");
+  }
 }

@@ -93,10 +93,12 @@ record TokenCheck(
       return refused("is not for the audience " + audience);
     }
     Optional<String> client = firstClaim(claims, "azp", "client_id");
-if (client.isEmpty() && !claims.getAudience().stream().allMatch(this::isTrusted)) {
- return refused("has several audiences and no claim azp; list the other audiences in" + " troupe.login.openid.clients if you trust them");
-}
-Optional<String> otherClient = client.filter(name -> !isTrusted(name));
+    if (client.isEmpty() && !claims.getAudience().stream().allMatch(this::isTrusted)) {
+      return refused(
+          "has several audiences and no claim azp; list the other audiences in"
+              + " troupe.login.openid.clients if you trust them");
+    }
+    Optional<String> otherClient = client.filter(name -> !isTrusted(name));
     if (claims.getAudience().size() > 1 && otherClient.isPresent()) {
       return refused(
           "was issued to the application %s, which is not in troupe.login.openid.clients"
@@ -121,10 +123,10 @@ Optional<String> otherClient = client.filter(name -> !isTrusted(name));
   }
 
   private boolean isTrusted(String application) {
-return audience.equals(application) || clients.stream().anyMatch(c -> c.equals(application));
-}
+    return audience.equals(application) || clients.stream().anyMatch(c -> c.equals(application));
+  }
 
-/** Microsoft Entra sends the optional claim xms_edov instead of the standard one. */
+  /** Microsoft Entra sends the optional claim xms_edov instead of the standard one. */
   private static boolean isEmailVerified(JWTClaimsSet claims) {
     return firstClaim(claims, "email_verified", "xms_edov").orElse("").matches("true|1");
   }
