@@ -1,0 +1,54 @@
+package io.troupe.sharding.group;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.id.NodeId;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.UUID;
+import org.junit.jupiter.api.Test;
+
+final class RecoveryVerdictTest {
+  private static final NodeId A = new NodeId(new UUID(0, 1));
+  private static final NodeId B = new NodeId(new UUID(0, 2));
+  private static final NodeId C = new NodeId(new UUID(0, 3));
+  private static final NodeId D = new NodeId(new UUID(0, 4));
+  private static final PartitionRecord THREE = voters(1, A, B, C);
+
+  private static PartitionRecord voters(int view, NodeId... nodes) {
+    return new PartitionRecord(view, List.of(nodes), List.of(nodes));
+  }
+
+  private static RecoveryVerdict withoutBAndC(
+      PartitionRecord listed, PartitionRecord logged, NodeId... witnesses) {
+    return RecoveryVerdict.of(A, listed, Optional.of(logged), List.of(witnesses), Set.of(B, C));
+  }
+
+  @Test
+  void recoversTheLastReplicaOnce() {
+    assertThat(withoutBAndC(THREE, THREE)).isEqualTo(RecoveryVerdict.RECOVER);
+    assertThat(withoutBAndC(THREE, voters(2, A, B))).isEqualTo(RecoveryVerdict.RECOVER);
+    assertThat(withoutBAndC(THREE, voters(9, A))).isEqualTo(RecoveryVerdict.HAS_QUORUM);
+  }
+
+  @Test
+  void refusesAWitness() {
+    assertThat(withoutBAndC(THREE, THREE, A)).isEqualTo(RecoveryVerdict.WITNESS_ONLY);
+    assertThat(withoutBAndC(THREE, THREE, B)).isEqualTo(RecoveryVerdict.RECOVER);
+  }
+
+  @Test
+  void refusesAMemberThatWasReplacedOrHasNoLog() {
+    assertThat(withoutBAndC(voters(3, B, C, D), THREE)).isEqualTo(RecoveryVerdict.ELSEWHERE);
+    assertThat(RecoveryVerdict.of(A, THREE, Optional.empty(), List.of(), Set.of(B, C)))
+        .isEqualTo(RecoveryVerdict.NO_REPLICA);
+  }
+
+  @Test
+  void refusesWhileAnotherReplicaCouldContinueToo() {
+    assertThat(withoutBAndC(THREE, voters(2, A, B, C, D)))
+        .isEqualTo(RecoveryVerdict.SEVERAL_SURVIVORS);
+  }
+}
