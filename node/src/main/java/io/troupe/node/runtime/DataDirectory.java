@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
  *   objects/       the object store's segments
  *   objects/owner  the same
  *   key.pem, authority.pem, keys, token.used, access.conf  see {@link Enrolment} and {@link NodeKeys}
- *   peers, address, cluster.id  see {@link Peers}
+ *   peers, address, cluster.id, fenced  see {@link Peers}
  * </pre>
  *
  * <p>Where a part is missing or another's the directory is not opened, and nothing in it is

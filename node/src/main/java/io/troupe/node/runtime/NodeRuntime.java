@@ -46,6 +46,7 @@ import io.troupe.sharding.Hosting;
 import io.troupe.sharding.Registry;
 import io.troupe.sharding.directory.DirectoryStore;
 import io.troupe.sharding.group.Groups;
+import io.troupe.sharding.joining.FencedNodes;
 import io.troupe.sharding.link.NodePort;
 import io.troupe.sharding.link.RequestServer;
 import io.troupe.sharding.security.Signer;
@@ -134,7 +135,16 @@ public final class NodeRuntime implements AutoCloseable {
     this.requests = requests;
     this.client = client;
     this.copier = copier;
-    system.getWhenTerminated().thenRun(() -> ended.complete(Optional.of(Startup.TAKEN_OUT)));
+    FencedNodes fenced = FencedNodes.get(system);
+    system
+        .getWhenTerminated()
+        .thenRun(
+            () ->
+                ended.complete(
+                    Optional.of(
+                        fenced.contains(data.node())
+                            ? FencedNodes.refusal(data.node())
+                            : Startup.TAKEN_OUT)));
   }
 
   /**
@@ -334,8 +344,7 @@ public final class NodeRuntime implements AutoCloseable {
   }
 
   /** The store's sizes follow the disk: a small one must not be filled by empty log segments. */
-  private static Config withStore(Config config, DataDirectory data, String host)
-      throws IOException {
+  static Config withStore(Config config, DataDirectory data, String host) throws IOException {
     Map<String, Object> decided = new HashMap<>();
     decided.put("troupe.node.host", host);
     decided.put("lsm-journal.directory", data.lsm().toString());

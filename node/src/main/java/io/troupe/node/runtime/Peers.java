@@ -2,13 +2,16 @@ package io.troupe.node.runtime;
 
 import static java.util.stream.Collectors.toSet;
 
+import io.troupe.actors.id.NodeId;
 import io.troupe.sharding.ClusterNode;
 import io.troupe.sharding.joining.ClusterMemory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -34,6 +37,7 @@ import org.slf4j.LoggerFactory;
  *   peers       HOST:PORT of each; with " gone" behind it if the node was alone when it last ran
  *   address     HOST:PORT of the node itself when it last ran
  *   cluster.id  a uuid
+ *   fenced      UUID HOST:PORT of each node that troupe recover has excluded
  * </pre>
  */
 final class Peers implements ClusterMemory {
@@ -41,6 +45,7 @@ final class Peers implements ClusterMemory {
   static final String ADDRESSES = "peers";
   static final String CLUSTER = "cluster.id";
   private static final String OWN = "address";
+  private static final String FENCED = "fenced";
   private static final String GONE = " gone";
 
   private final Path directory;
@@ -48,6 +53,7 @@ final class Peers implements ClusterMemory {
   private final Set<String> former;
   private final List<String> own;
   private List<String> written;
+  private volatile Map<NodeId, String> fenced;
 
   /** Throws an {@link IOException} where the id is none. */
   Peers(Path directory) throws IOException {
@@ -64,6 +70,7 @@ final class Peers implements ClusterMemory {
       this.cluster = Optional.empty();
     }
     this.written = lines(ADDRESSES);
+    this.fenced = readFenced();
     // Who has it forget its cluster moves it to another: what is at its old address is not meant.
     this.own = cluster.isPresent() ? lines(OWN) : List.of();
     this.former =
@@ -95,6 +102,35 @@ final class Peers implements ClusterMemory {
   public void learned(UUID id) throws IOException {
     DurableFile.write(directory, CLUSTER, id + "\n");
     new FirstStart(directory).end();
+  }
+
+  @Override
+  public Map<NodeId, String> fenced() {
+    return fenced;
+  }
+
+  @Override
+  public void fence(Map<NodeId, String> nodes) throws IOException {
+    StringBuilder text = new StringBuilder();
+    nodes.forEach((node, address) -> text.append(node).append(' ').append(address).append('\n'));
+    DurableFile.write(directory, FENCED, text.toString());
+    fenced = Map.copyOf(nodes);
+  }
+
+  private Map<NodeId, String> readFenced() throws IOException {
+    Map<NodeId, String> nodes = new HashMap<>();
+    for (String line : lines(FENCED)) {
+      int space = line.indexOf(' ');
+      try {
+        nodes.put(
+            NodeId.of(line.substring(0, Math.max(0, space))),
+            ClusterNode.hostPort(line.substring(space + 1)));
+      } catch (IllegalArgumentException e) {
+        throw new IOException(
+            directory.resolve(FENCED) + " is damaged: copy it from another node", e);
+      }
+    }
+    return Map.copyOf(nodes);
   }
 
   List<String> read() throws IOException {

@@ -23,6 +23,7 @@ import io.troupe.actors.volume.VolumePolicy;
 import io.troupe.lsm.pekko.Fenced;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.sharding.Registry;
+import io.troupe.sharding.joining.FencedNodes;
 import java.time.Clock;
 import java.time.Duration;
 import java.time.Instant;
@@ -226,6 +227,13 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
     if (keptByOthers.isPresent()) {
       return Effect().persist(keptByOthers.get()).thenRun(this::publish);
     }
+    for (NodeId fenced : FencedNodes.get(context.getSystem()).nodes()) {
+      if (core.giveUp(state, fenced, time.instant())
+              instanceof Result.Ok<Optional<DirectoryState>>(Optional<DirectoryState> next)
+          && next.isPresent()) {
+        return Effect().persist(next.get()).thenRun(this::publish);
+      }
+    }
     Optional<DirectoryState> otherSets =
         core.heal(state, masterships::bytes, time.instant())
             .or(() -> core.grow(state, masterships::bytes, time.instant()));
@@ -245,6 +253,9 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
   }
 
   private Effect<DirectoryState> heartbeat(DirectoryState state, DirectoryCommand.Heartbeat beat) {
+    if (FencedNodes.get(context.getSystem()).contains(beat.service().node())) {
+      return Effect().none(); // a view would make it delete its replicas
+    }
     Result<Optional<DirectoryState>> noted = core.heartbeat(state, beat.service(), time.instant());
     beat.clock().ifPresent(c -> core.showsTime(beat.service().node(), c, clock.instant()));
     beat.service().build().ifPresent(b -> masterships.began(beat.service().node(), b.started()));

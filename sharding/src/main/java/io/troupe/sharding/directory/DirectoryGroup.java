@@ -36,7 +36,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DirectoryGroup implements Tenure {
   private static final CellId CELL = new CellId("directory");
-  private static final GroupRanges RANGES =
+
+  /** The keys that the DIR owns in a node's store. */
+  public static final GroupRanges RANGES =
       new GroupRanges(PersistenceRanges.ofId(DirectoryEntity.PERSISTENCE_ID));
 
   private final ActorSystem<?> system;

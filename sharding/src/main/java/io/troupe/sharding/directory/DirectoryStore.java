@@ -1,5 +1,8 @@
 package io.troupe.sharding.directory;
 
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.ServiceStatus;
+import io.troupe.actors.directory.ViewVersion;
 import io.troupe.lsm.pekko.LsmStores;
 import java.time.Duration;
 import java.util.Optional;
@@ -47,6 +50,22 @@ public final class DirectoryStore {
    */
   public static boolean isEmpty(ActorSystem<?> system) {
     return read(system).isEmpty();
+  }
+
+  /** This node's replica of the catalog, in which all nodes count as offline. */
+  public static Optional<DirectoryView> catalog(ActorSystem<?> system) {
+    return read(system)
+        .map(
+            state ->
+                new DirectoryView(
+                    ViewVersion.NONE,
+                    state.services().stream()
+                        .map(s -> new ServiceStatus(s, false, Long.MAX_VALUE))
+                        .toList(),
+                    state.volumes(),
+                    state.keepers(),
+                    state.protocol(),
+                    state.sets()));
   }
 
   private static Optional<DirectoryState> read(ActorSystem<?> system) {

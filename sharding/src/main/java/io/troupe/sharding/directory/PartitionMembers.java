@@ -73,7 +73,12 @@ final class PartitionMembers {
       Predicate<NodeId> online) {
     Result<List<NodeId>> wanted = wanted(state, what, role, before, change, online);
     if (wanted instanceof Result.Ok<List<NodeId>>(List<NodeId> nodes)) {
-      wanted = possible(what, nodes, online);
+      // After a forced recovery, lost nodes stay wanted until they are replaced, but have no vote.
+      Predicate<NodeId> isVacancy =
+          n ->
+              !before.members().contains(n)
+                  && state.services().stream().anyMatch(s -> s.node().equals(n) && s.isGivenUp());
+      wanted = possible(what, nodes, online, isVacancy);
     }
     return wanted.map(
         nodes ->
@@ -81,7 +86,7 @@ final class PartitionMembers {
   }
 
   private static Result<List<NodeId>> possible(
-      String what, List<NodeId> nodes, Predicate<NodeId> online) {
+      String what, List<NodeId> nodes, Predicate<NodeId> online, Predicate<NodeId> isVacancy) {
     if (nodes.isEmpty()) {
       return Result.failed(Errno.EINVAL, "nobody else keeps " + what);
     }
@@ -91,7 +96,7 @@ final class PartitionMembers {
           "at most %d nodes keep %s".formatted(DirectoryCore.MAX_METADATA_REPLICAS, what));
     }
     long there = nodes.stream().filter(online).count();
-    return 2 * there > nodes.size()
+    return 2 * there > nodes.stream().filter(isVacancy.negate()).count()
         ? Result.ok(nodes)
         : Result.failed(
             Errno.EAGAIN,

@@ -5,6 +5,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.sharding.Members;
 import io.troupe.sharding.Registry;
 import io.troupe.sharding.directory.DirectoryReplicas;
+import io.troupe.sharding.joining.FencedNodes;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -59,6 +60,7 @@ final class DowningActor {
                     .onMessage(
                         Look.class,
                         look -> {
+                          evictFenced(context, cluster);
                           look(context, cluster, rule, doors);
                           return Behaviors.same();
                         })
@@ -77,6 +79,21 @@ final class DowningActor {
                     .build();
               });
         });
+  }
+
+  /** Any node may do this, even to itself: the operator has decided, and the DIR may be down. */
+  private static void evictFenced(ActorContext<Object> context, Cluster cluster) {
+    FencedNodes fenced = FencedNodes.get(context.getSystem());
+    if (fenced.nodes().isEmpty()) {
+      return;
+    }
+    for (Member m : cluster.state().getMembers()) {
+      if (!m.status().equals(MemberStatus.down())
+          && Members.nodeOf(m).filter(fenced::contains).isPresent()) {
+        context.getLog().warn("member={} event=taken-out reason=fenced", m.address().hostPort());
+        cluster.down(m.address());
+      }
+    }
   }
 
   private static void look(

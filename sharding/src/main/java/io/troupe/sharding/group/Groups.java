@@ -12,6 +12,7 @@ import io.troupe.lsm.group.GroupStore;
 import io.troupe.lsm.group.MemberProgress;
 import io.troupe.lsm.replicated.MemberId;
 import io.troupe.sharding.Entities;
+import io.troupe.sharding.joining.FencedNodes;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
@@ -149,6 +150,7 @@ public final class Groups {
     private final GroupStore store;
     private final Executor blocking;
     private final GroupRoutes routes;
+    private final FencedNodes fenced;
     private final Map<GroupId, Group> joined;
     private final Map<GroupId, GroupProgress> progress;
     private final Map<GroupId, ActorRef<GroupCommand>> members = new HashMap<>();
@@ -171,6 +173,7 @@ public final class Groups {
       this.store = store;
       this.blocking = blocking;
       this.routes = routes;
+      this.fenced = FencedNodes.get(context.getSystem());
       this.joined = joined;
       this.progress = progress;
     }
@@ -201,6 +204,9 @@ public final class Groups {
             member.tell(new GroupCommand.Arrived(e.from(), e.to(), e.message()));
           }
         }
+        // Until its eviction, a fenced node must not become a learner or attract requests.
+        case GroupsCommand.Waits w when fenced.contains(GroupSpec.node(w.member())) -> {}
+        case GroupsCommand.Serves s when fenced.contains(s.node()) -> {}
         case GroupsCommand.Waits w -> {
           ActorRef<GroupCommand> member = members.get(w.group());
           if (member != null) {

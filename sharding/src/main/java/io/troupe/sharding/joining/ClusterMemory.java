@@ -1,6 +1,8 @@
 package io.troupe.sharding.joining;
 
+import io.troupe.actors.id.NodeId;
 import java.io.IOException;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
@@ -26,6 +28,14 @@ public interface ClusterMemory {
   default Set<String> former() {
     return Set.of();
   }
+
+  /** The stored {@link FencedNodes}, with their last addresses. */
+  default Map<NodeId, String> fenced() {
+    return Map.of();
+  }
+
+  /** Replaces them; durable when it returns. */
+  default void fence(Map<NodeId, String> nodes) throws IOException {}
 
   /** Called once, on a thread that may block; durable when it returns. */
   void learned(UUID cluster) throws IOException;

@@ -29,6 +29,7 @@ sealed interface Found {
    * @param members of its cluster; empty while it is none itself
    * @param protocol the {@link io.troupe.actors.directory.Protocol} that its cluster uses
    * @param waitsFor for people; empty where it serves
+   * @param fenced see {@link FencedNodes}
    */
   record Node(
       NodeId node,
@@ -37,10 +38,24 @@ sealed interface Found {
       Optional<UUID> cluster,
       List<Resident> members,
       @Added int protocol,
-      @Added String waitsFor)
+      @Added String waitsFor,
+      @Added List<Resident> fenced)
       implements Found, KryoSerializable {
     public Node {
       members = List.copyOf(members);
+      fenced = List.copyOf(fenced);
+    }
+
+    /** A node that knows of no fenced nodes. */
+    public Node(
+        NodeId node,
+        long process,
+        Stage stage,
+        Optional<UUID> cluster,
+        List<Resident> members,
+        int protocol,
+        String waitsFor) {
+      this(node, process, stage, cluster, members, protocol, waitsFor, List.of());
     }
 
     boolean isMember() {

@@ -20,6 +20,11 @@ final class Greeter {
 
   /** Done within some seconds, and never fails. */
   CompletionStage<Found> greet(String hostPort) {
+    return greet(hostPort, false);
+  }
+
+  /** The same; with {@code visits}, the other node does not take it for a request to join. */
+  CompletionStage<Found> greet(String hostPort, boolean visits) {
     Address address = ClusterNode.address(hostPort);
     // Another thread looks the name up.
     return CompletableFuture.supplyAsync(() -> ClusterNode.socket(hostPort))
@@ -27,21 +32,28 @@ final class Greeter {
             socket ->
                 socket.isUnresolved()
                     ? CompletableFuture.completedStage(new Found.NoSuchHost())
-                    : Door.knock(socket).thenCompose(answer -> behind(address, answer)))
+                    : Door.knock(socket).thenCompose(answer -> behind(address, answer, visits)))
         .exceptionally(failure -> new Found.NoWay());
   }
 
-  private CompletionStage<Found> behind(Address address, Door.Answer answer) {
+  private CompletionStage<Found> behind(Address address, Door.Answer answer, boolean visits) {
     return switch (answer) {
       case NONE -> CompletableFuture.completedStage(new Found.NoWay());
       case REFUSED -> CompletableFuture.completedStage(new Found.Nobody());
-      case OPENED -> ask(address);
+      case OPENED -> ask(address, visits);
     };
   }
 
-  private CompletionStage<Found> ask(Address address) {
-    return Reception.ask(system, address, self, false)
-        .thenApply(found -> (Found) found)
+  /** A fenced node counts as absent, so that no node joins it or waits for it. */
+  private Found heard(Found.Node other) {
+    FencedNodes fenced = FencedNodes.get(system);
+    fenced.merge(other.node(), other.fenced());
+    return fenced.contains(other.node()) ? new Found.Nobody() : other;
+  }
+
+  private CompletionStage<Found> ask(Address address, boolean visits) {
+    return Reception.ask(system, address, self, visits)
+        .thenApplyAsync(this::heard)
         .exceptionally(failure -> new Found.Silence());
   }
 }

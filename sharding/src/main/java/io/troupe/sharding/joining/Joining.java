@@ -32,6 +32,7 @@ public final class Joining {
   private final Arrival arrival;
   private final AtomicReference<Stage> stage;
   private final Waiting waiting;
+  private final FencedNodes fenced;
   private final Map<String, Asked> asked = new HashMap<>();
   private List<String> joinsThrough = List.of();
   private boolean begins;
@@ -46,6 +47,8 @@ public final class Joining {
     this.greeter = new Greeter(system, s.node());
     this.stage = stage;
     this.waiting = Waiting.get(system);
+    this.fenced = FencedNodes.get(system);
+    fenced.load(s.memory());
     Arrival.Self self =
         new Arrival.Self(
             s.node(),
@@ -84,6 +87,7 @@ public final class Joining {
     CompletableFuture<Boolean> up = new CompletableFuture<>();
     joining.cluster.registerOnMemberUp(() -> up.complete(true));
     do {
+      joining.requireUnfenced();
       if (joining.isAdmitted()) {
         joining.visit();
       } else {
@@ -104,6 +108,12 @@ public final class Joining {
     }
   }
 
+  private void requireUnfenced() {
+    if (fenced.contains(settings.node())) {
+      throw new IllegalStateException(FencedNodes.refusal(settings.node()));
+    }
+  }
+
   private boolean isAdmitted() {
     return begins || !cluster.selfMember().status().equals(MemberStatus.removed());
   }
@@ -111,6 +121,7 @@ public final class Joining {
   /** Until it is admitted: those through whom it joins may be gone before they let it in. */
   private void lookAround() {
     ask();
+    requireUnfenced();
     switch (arrival.next(System.nanoTime())) {
       case Arrival.Next.Announce a -> {
         stage.set(arrival.stage());

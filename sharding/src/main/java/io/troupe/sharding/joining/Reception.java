@@ -1,5 +1,6 @@
 package io.troupe.sharding.joining;
 
+import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.serialization.Added;
 import io.troupe.actors.serialization.KryoSerializable;
@@ -16,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 import org.apache.pekko.actor.Address;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -40,6 +42,7 @@ final class Reception {
   private static final NodeId NOBODY = new NodeId(new UUID(0, 0));
   private static final Duration LIMIT = Duration.ofSeconds(2);
   private static final Duration LOOK = Duration.ofMillis(500);
+  private static final Duration SPREAD_INTERVAL = Duration.ofSeconds(5);
 
   private static final Set<MemberStatus> ADMITTED =
       Set.of(MemberStatus.joining(), MemberStatus.weaklyUp(), MemberStatus.up());
@@ -50,12 +53,19 @@ final class Reception {
    * Who are you?
    *
    * @param visits it is no node that wants to join
+   * @param fenced see {@link FencedNodes}
    */
-  record Hello(NodeId from, ActorRef<Found.Node> replyTo, @Added boolean visits)
+  record Hello(
+      NodeId from,
+      ActorRef<Found.Node> replyTo,
+      @Added boolean visits,
+      @Added List<Found.Resident> fenced)
       implements Command, KryoSerializable {}
 
   /** The cluster's id is not known yet. */
   private record Look() implements Command {}
+
+  private record SpreadFence() implements Command {}
 
   private record Told(Found who) implements Command {}
 
@@ -63,6 +73,7 @@ final class Reception {
   private final NodeId self;
   private final Cluster cluster;
   private final Greeter greeter;
+  private final FencedNodes fenced;
   private final Supplier<Stage> stage;
   private final ClusterMemory memory;
   private volatile Optional<UUID> id;
@@ -73,6 +84,7 @@ final class Reception {
     this.self = self;
     this.cluster = Cluster.get(Adapter.toClassic(context.getSystem()));
     this.greeter = new Greeter(context.getSystem(), self);
+    this.fenced = FencedNodes.get(context.getSystem());
     this.stage = stage;
     this.memory = memory;
     this.id = memory.cluster();
@@ -88,6 +100,7 @@ final class Reception {
                 timers -> {
                   context.setLoggerName(Reception.class);
                   Reception r = new Reception(context, self, stage, memory);
+                  timers.startTimerWithFixedDelay(new SpreadFence(), SPREAD_INTERVAL);
                   if (r.id.isEmpty()) {
                     timers.startTimerWithFixedDelay(new Look(), LOOK);
                   }
@@ -96,11 +109,12 @@ final class Reception {
                         switch (command) {
                           case Hello h -> r.hear(h);
                           case Look l -> r.look();
+                          case SpreadFence s -> r.spreadFence();
                           case Told(Found.Node n) -> n.cluster().ifPresent(r::learn);
                           case Told t -> {}
                         }
                         if (r.id.isPresent()) {
-                          timers.cancelAll();
+                          timers.cancel(new Look());
                         }
                         return Behaviors.same();
                       });
@@ -112,7 +126,8 @@ final class Reception {
       ActorSystem<?> system, Address node, NodeId from, boolean visits) {
     return Patterns.askWithReplyTo(
             ClusterNode.systemActor(system, node, NAME),
-            replyTo -> new Hello(from, Adapter.toTyped(replyTo), visits),
+            replyTo ->
+                new Hello(from, Adapter.toTyped(replyTo), visits, FencedNodes.get(system).all()),
             LIMIT)
         .thenApply(Found.Node.class::cast);
   }
@@ -122,7 +137,30 @@ final class Reception {
     return ask(system, ClusterNode.address(hostPort), NOBODY, true);
   }
 
+  /**
+   * Greets a random member, which may have missed the list. DIR nodes also greet the fenced nodes,
+   * which may be running as a cluster of their own and stop when they get it.
+   */
+  private void spreadFence() {
+    if (fenced.nodes().isEmpty()) {
+      return;
+    }
+    List<String> members = introduction().members().stream().map(Found.Resident::address).toList();
+    List<String> targets = new ArrayList<>();
+    if (!members.isEmpty()) {
+      targets.add(members.get(ThreadLocalRandom.current().nextInt(members.size())));
+    }
+    if (cluster.getSelfRoles().contains(Role.DIR.label())) {
+      fenced.all().stream()
+          .map(Found.Resident::address)
+          .filter(a -> !members.contains(a))
+          .forEach(targets::add);
+    }
+    targets.forEach(address -> greeter.greet(address, true));
+  }
+
   private void hear(Hello hello) {
+    fenced.merge(hello.from(), hello.fenced());
     hello.replyTo().tell(introduction());
     if (hello.visits()) {
       return;
@@ -152,7 +190,8 @@ final class Reception {
         id,
         members,
         Registry.get(context.getSystem()).view().protocol(),
-        Waiting.get(context.getSystem()).what());
+        Waiting.get(context.getSystem()).what(),
+        fenced.all());
   }
 
   /** All members ask the same one, so that there is one id. */
