@@ -241,6 +241,7 @@ final class Remote implements AutoCloseable {
     }
     return node.serves()
         ? ": the one there does not reach the directory; is a node with role dir running?"
+            + " If most DIR nodes are permanently lost, see troupe recover --help"
         : " yet: it is still starting";
   }
 

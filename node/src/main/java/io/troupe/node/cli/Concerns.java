@@ -9,18 +9,16 @@ import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.node.runtime.ListedGroup;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /** What somebody should look at, a line each: the cause, and what to do. */
 final class Concerns {
   /** A disk of which less is free counts as one that fills. */
   private static final int PART_FREE = 20;
-
-  private static final int MOST_COMMANDS = 4;
 
   private final DirectoryView view;
   private final Set<PartitionId> served;
@@ -38,47 +36,14 @@ final class Concerns {
     view.services().forEach(c::node);
     view.volumes().stream().filter(v -> v.state() == VolumeRecord.State.ACTIVE).forEach(c::volume);
     c.sets();
+    c.lostQuorums();
     return List.copyOf(c.lines);
   }
 
   private void node(ServiceStatus s) {
     ServiceRecord r = s.record();
-    if (r.isGivenUp()) {
-      List<String> replacements = replacements(r.node());
-      if (!replacements.isEmpty()) {
-        lines.add(
-            "node %s was decommissioned but is still a member: %s"
-                .formatted(r.address(), String.join(", ", replacements)));
-      }
-      return;
-    }
-    if (!s.online() && copies.waitingFor(r.node()) > 0) {
-      List<String> replacements = replacements(r.node());
-      lines.add(
-          "node %s is offline, and data is unavailable: restart it%s"
-              .formatted(
-                  r.address(),
-                  replacements.isEmpty()
-                      ? ""
-                      : "; if it is permanently lost: " + String.join(", ", replacements)));
-      return;
-    }
-    if (!s.online()) {
-      lines.add(
-          "node %s is offline%s; if it is permanently lost: %s"
-              .formatted(
-                  r.address(),
-                  OsdRow.mayHaveOnlyCopies(view, r)
-                      ? ", and its unreplicated files are unavailable"
-                      : "",
-                  Stream.concat(
-                          replacements(r.node()).stream(),
-                          Stream.of(
-                              (r.roles().equals(List.of(Role.OSD))
-                                      ? "troupe osd remove "
-                                      : "troupe decommission ")
-                                  + r.node()))
-                      .collect(Collectors.joining(", then "))));
+    if (!s.online() || r.isGivenUp()) {
+      offline(r);
       return;
     }
     if (s.clockAheadSeconds() != 0) {
@@ -111,26 +76,54 @@ final class Concerns {
     }
   }
 
-  /** What puts another one in the place of a lost member, for each thing that has a log. */
-  private List<String> replacements(NodeId node) {
-    List<String> commands = new ArrayList<>();
-    if (view.keepers().filter(k -> k.members().contains(node)).isPresent()) {
-      commands.add("troupe directory replace %s NEW".formatted(node));
+  private void offline(ServiceRecord r) {
+    String replace = "troupe node replace %s NEW".formatted(r.node());
+    boolean isMember =
+        ListedGroup.all(view).stream()
+            .anyMatch(
+                g ->
+                    g.role() != Role.OSD
+                        && g.record().isReplicated()
+                        && g.record().keepers().contains(r.node()));
+    if (r.isGivenUp()) {
+      if (isMember) {
+        lines.add(
+            "node %s was decommissioned but is still a member: %s".formatted(r.address(), replace));
+      }
+    } else if (copies.waitingFor(r.node()) > 0) {
+      lines.add("node %s is offline, and data is unavailable: restart it".formatted(r.address()));
+    } else {
+      String remove =
+          r.roles().equals(List.of(Role.OSD)) ? "troupe osd remove " : "troupe decommission ";
+      lines.add(
+          "node %s is offline%s; if it is permanently lost: %s"
+              .formatted(
+                  r.address(),
+                  OsdRow.mayHaveOnlyCopies(view, r)
+                      ? ", and its unreplicated files are unavailable"
+                      : "",
+                  isMember ? replace : remove + r.node()));
     }
-    view.volumes().stream()
-        .filter(v -> v.state() == VolumeRecord.State.ACTIVE)
-        .filter(
-            v ->
-                v.partitions().stream()
-                    .anyMatch(p -> p.isReplicated() && p.members().contains(node)))
-        .map(v -> "troupe partition replace %s %s NEW".formatted(v.name(), node))
-        .forEach(commands::add);
-    return commands.size() <= MOST_COMMANDS
-        ? commands
-        : Stream.concat(
-                commands.stream().limit(MOST_COMMANDS),
-                Stream.of("and likewise for %d more".formatted(commands.size() - MOST_COMMANDS)))
-            .toList();
+  }
+
+  /** Points to the forced recovery of groups without a quorum that have a replica online. */
+  private void lostQuorums() {
+    String survivors =
+        ListedGroup.all(view).stream()
+            .filter(g -> g.role() != Role.DIR && !g.hasQuorum(view))
+            .flatMap(
+                g ->
+                    g.record().members().stream()
+                        .filter(n -> view.isOnline(n) && !g.witnesses().contains(n)))
+            .distinct()
+            .map(this::name)
+            .collect(Collectors.joining(", "));
+    if (!survivors.isEmpty()) {
+      lines.add(
+          "if the offline nodes are permanently lost, continue with the last replicas on "
+              + survivors
+              + ": see troupe recover --help");
+    }
   }
 
   private void volume(VolumeRecord v) {

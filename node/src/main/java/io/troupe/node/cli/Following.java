@@ -3,6 +3,7 @@ package io.troupe.node.cli;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.gateway.io.AwakeClock;
+import java.io.PrintStream;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
@@ -27,12 +28,17 @@ final class Following {
   }
 
   static void untilDone(Look look) throws InterruptedException {
+    untilDone(System.out, look);
+  }
+
+  static void untilDone(PrintStream out, Look look) throws InterruptedException {
     try (AwakeClock clock = AwakeClock.start()) {
-      untilDone(look, clock);
+      untilDone(out, look, clock);
     }
   }
 
-  private static void untilDone(Look look, AwakeClock clock) throws InterruptedException {
+  private static void untilDone(PrintStream out, Look look, AwakeClock clock)
+      throws InterruptedException {
     String before = "";
     long heard = clock.nanos();
     while (true) {
@@ -41,7 +47,7 @@ final class Following {
         heard = clock.nanos();
         if (!now.text().equals(before)) {
           before = now.text();
-          System.out.println(before);
+          out.println(before);
         }
         if (now.isDone()) {
           return;

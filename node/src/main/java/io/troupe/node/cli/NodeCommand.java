@@ -33,6 +33,7 @@ import picocli.CommandLine.Spec;
     description =
         "Run a cluster node with the given roles in the foreground. Ctrl-C or SIGTERM"
             + " stops it.",
+    subcommands = NodeReplaceCommand.class,
     mixinStandardHelpOptions = true)
 final class NodeCommand implements Callable<Integer> {
   @ParentCommand private @Nullable TroupeCommand parent;
@@ -120,7 +121,7 @@ final class NodeCommand implements Callable<Integer> {
             EnumSet.copyOf(roles),
             data == null ? UpCommand.defaultData() : data,
             Stream.concat(seeds.stream(), token.stream().map(Token::seed)).distinct().toList(),
-            TroupeCommand.of(parent).load(ConfigFactory.parseMap(decided, "the command line")),
+            common().load(ConfigFactory.parseMap(decided, "the command line")),
             token);
     for (MountOption m : mounts) {
       FuseMount.check(m.directory());
@@ -159,6 +160,10 @@ final class NodeCommand implements Callable<Integer> {
     if (roles.isEmpty()) {
       roles = joined.roles().stream().sorted().toList();
     }
+  }
+
+  CommonOptions common() {
+    return TroupeCommand.of(parent);
   }
 
   private String missing() {

@@ -107,7 +107,8 @@ final class OsdRemoveCommand extends OsdLeavingCommand {
     if (waiting > 0) {
       return Optional.of(
           ("without it there is no quorum in %s: restart it. The data cannot be read or"
-                  + " backfilled until then, even after troupe decommission")
+                  + " backfilled until then, even after troupe decommission."
+                  + " If it is permanently lost, see troupe recover --help")
               .formatted(Words.count(waiting, "replica set")));
     }
     if (OsdRow.mayHaveOnlyCopies(view, status.record())) {

@@ -3,8 +3,10 @@ package io.troupe.node.cli;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.id.NodeId;
+import io.troupe.node.runtime.ListedGroup;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Stream;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
@@ -67,6 +69,27 @@ record PartitionName(String volume, int number, boolean isNumbered) {
     return left.isEmpty() || called(view, text).stream().anyMatch(s -> !s.online())
         ? lost(view, text)
         : one(text, left);
+  }
+
+  /**
+   * The same, for a lost node that may be decommissioned already, while its successor has its
+   * address. Of several offline nodes, the one that is still in a group is meant.
+   */
+  static NodeId replaced(DirectoryView view, String text) {
+    List<ServiceStatus> all = all(view, text);
+    List<ServiceStatus> offline = all.stream().filter(s -> !s.online()).toList();
+    List<ListedGroup> groups = ListedGroup.all(view);
+    List<ServiceStatus> pending =
+        offline.stream()
+            .filter(
+                s ->
+                    !s.record().isGivenUp()
+                        || groups.stream()
+                            .anyMatch(g -> g.record().keepers().contains(s.record().node())))
+            .toList();
+    return one(
+        text,
+        Stream.of(pending, offline).filter(found -> !found.isEmpty()).findFirst().orElse(all));
   }
 
   private static NodeId preferred(

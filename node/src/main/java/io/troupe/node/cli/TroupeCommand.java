@@ -49,6 +49,7 @@ import picocli.CommandLine.UnmatchedArgumentException;
       OsdCommand.class,
       DecommissionCommand.class,
       DecommissionCommand.GiveUp.class,
+      RecoverCommand.class,
       InviteCommand.class,
       LoginCommand.class,
       ClientCommand.class,

@@ -43,7 +43,8 @@ final class Startup {
       throws InterruptedException {
     Registry registry = Registry.get(system);
     Waiting waiting = Waiting.get(system);
-    waiting.becomes("a quorum of the DIR's members");
+    waiting.becomes(
+        "a quorum of the DIR's members; if most are permanently lost, see troupe recover --help");
     long end = System.nanoTime() + limit.toNanos();
     while (System.nanoTime() < end) {
       requireMember(system);

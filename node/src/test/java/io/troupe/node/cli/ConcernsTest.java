@@ -82,7 +82,9 @@ class ConcernsTest {
             c -> assertThat(c).startsWith("node h:1 accepts no new data"),
             c -> assertThat(c).startsWith("node h:2 is low on disk space"),
             c ->
-                assertThat(c).startsWith("node h:3 is offline").endsWith("decommission " + node(3)),
+                assertThat(c)
+                    .startsWith("node h:3 is offline")
+                    .endsWith("troupe node replace " + node(3) + " NEW"),
             c -> assertThat(c).isEqualTo("partition v/0 has no master: offline members: h:3"),
             c -> assertThat(c).isEqualTo("partition v/1 has no master: offline members: h:3"));
   }
@@ -130,7 +132,7 @@ class ConcernsTest {
 
     assertThat(Concerns.of(view, List.of()))
         .containsExactly(
-            "node h:3 was decommissioned but is still a member: troupe directory replace "
+            "node h:3 was decommissioned but is still a member: troupe node replace "
                 + node(3)
                 + " NEW");
     assertThat(PartitionName.lost(view, "h:3")).isEqualTo(node(3));
@@ -384,6 +386,7 @@ class ConcernsTest {
 
     assertThat(of(List.of(osd(1, "a", ""), away), two))
         .contains("node b:2 is offline, and data is unavailable: restart it")
+        .anyMatch(c -> c.endsWith("last replicas on a:1: see troupe recover --help"))
         .noneMatch(c -> c.contains("osd remove " + node(2)) || c.contains("decommission"));
   }
 

@@ -1,0 +1,147 @@
+package io.troupe.node.cli;
+
+import com.typesafe.config.Config;
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.PartitionChange;
+import io.troupe.actors.errors.Done;
+import io.troupe.node.runtime.ListedGroup;
+import java.io.PrintStream;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.ParentCommand;
+
+/** {@code troupe node replace OLD NEW}. */
+@Command(
+    name = "replace",
+    description =
+        "Replace a permanently lost node. NEW takes its place in the DIR and in all"
+            + " partitions, OLD is decommissioned, and its replicas are rebuilt. Its"
+            + " unreplicated files fail with EIO. If interrupted, run it again.",
+    mixinStandardHelpOptions = true)
+final class NodeReplaceCommand implements Callable<Integer> {
+  @ParentCommand private @Nullable NodeCommand parent;
+  @Mixin private final ClusterOptions cluster = new ClusterOptions();
+
+  @Option(
+      names = "--no-wait",
+      description = "return as soon as the cluster has recorded the request")
+  private boolean noWait;
+
+  @Option(
+      names = "--json",
+      description = "print the result as JSON, and the progress to standard error")
+  private boolean json;
+
+  @Parameters(
+      index = "0",
+      paramLabel = "OLD",
+      description = "the lost node: its UUID, a prefix of the UUID, or its address")
+  private String oldName = "";
+
+  @Parameters(
+      index = "1",
+      paramLabel = "NEW",
+      description = "a running node with the same roles, named in the same way")
+  private String newName = "";
+
+  @Override
+  public Integer call() throws InterruptedException {
+    Config config = Objects.requireNonNull(parent).common().load(ConfigFactory.empty());
+    try (Outside troupe = Outside.connect(cluster, config)) {
+      DirectoryView view = troupe.ask(troupe.admin()::status);
+      Replacement start =
+          new Replacement(
+              view, PartitionName.replaced(view, oldName), PartitionName.running(view, newName));
+      Optional<String> objection = start.objection();
+      if (objection.isPresent()) {
+        throw new CommandFailure(objection.get());
+      }
+      request(troupe, start);
+      AtomicReference<Replacement> latest = new AtomicReference<>(start);
+      Following.untilDone(
+          progress(),
+          () -> {
+            Replacement now =
+                new Replacement(troupe.ask(troupe.admin()::status), start.old(), start.successor());
+            latest.set(now);
+            return new Following.Progress(
+                now.progress(troupe.ask(troupe.admin()::partitions)),
+                noWait || now.pending().isEmpty());
+          });
+      report(Objects.requireNonNull(latest.get()));
+    }
+    return 0;
+  }
+
+  private PrintStream progress() {
+    return json ? System.err : System.out;
+  }
+
+  private void request(Outside troupe, Replacement start) throws InterruptedException {
+    PartitionChange change = new PartitionChange.Replace(start.old(), start.successor());
+    for (ListedGroup group : start.toRequest()) {
+      send(
+          troupe,
+          group.name() + ": replacement requested",
+          () ->
+              group
+                  .log()
+                  .map(
+                      id ->
+                          troupe
+                              .admin()
+                              .changePartition(
+                                  start.view().volume(id.volume()).orElseThrow().name(),
+                                  id.number(),
+                                  change))
+                  .orElseGet(() -> troupe.admin().changeKeepers(change)));
+    }
+    send(
+        troupe,
+        "node " + start.old() + " is decommissioned",
+        () -> troupe.admin().giveUpNode(start.old()));
+  }
+
+  /** Repeats an idempotent request while the DIR pauses for its own membership change. */
+  private void send(Outside troupe, String done, Supplier<CompletionStage<Done>> request)
+      throws InterruptedException {
+    Following.untilDone(
+        progress(),
+        () -> {
+          troupe.ask(request);
+          return new Following.Progress(done, true);
+        });
+  }
+
+  private void report(Replacement end) {
+    if (json) {
+      System.out.println(
+          Json.of(
+              Map.of(
+                  "old",
+                  end.old().toString(),
+                  "new",
+                  end.successor().toString(),
+                  "pending",
+                  end.pending().stream().map(ListedGroup::name).toList(),
+                  "blocked",
+                  end.blocked())));
+    } else {
+      end.blocked().forEach(line -> System.out.println("! " + line));
+      System.out.printf(
+          "node %s is %s by %s%n",
+          end.old(), end.pending().isEmpty() ? "replaced" : "being replaced", end.successor());
+    }
+  }
+}

@@ -1,0 +1,62 @@
+package io.troupe.node.runtime;
+
+import io.troupe.actors.directory.DirectoryView;
+import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.PartitionRecord;
+import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.VolumeRecord;
+import io.troupe.actors.id.NodeId;
+import io.troupe.actors.id.PartitionId;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The DIR, a partition or a replica set, as the catalog lists it.
+ *
+ * @param name for messages
+ * @param role that its members need
+ * @param log empty for the DIR
+ */
+public record ListedGroup(
+    String name,
+    Role role,
+    Optional<PartitionId> log,
+    PartitionRecord record,
+    List<NodeId> witnesses) {
+  /** The DIR comes first, if it is replicated. */
+  public static List<ListedGroup> all(DirectoryView view) {
+    List<ListedGroup> all = new ArrayList<>();
+    view.keepers()
+        .ifPresent(k -> all.add(new ListedGroup("DIR", Role.DIR, Optional.empty(), k, List.of())));
+    for (VolumeRecord volume : view.volumes()) {
+      for (PartitionId id : volume.partitionIds()) {
+        all.add(
+            new ListedGroup(
+                "partition " + volume.name() + "/" + id.number(),
+                Role.MRC,
+                Optional.of(id),
+                volume.partitions().get(id.number()),
+                List.of()));
+      }
+    }
+    view.sets().stream()
+        .sorted(Comparator.comparingInt(OsdSet::number))
+        .forEach(
+            set ->
+                all.add(
+                    new ListedGroup(
+                        "replica set " + set.number(),
+                        Role.OSD,
+                        Optional.of(OsdSet.log(set.number())),
+                        set.keepers(),
+                        set.witnesses())));
+    return all;
+  }
+
+  /** Whether a majority of its voters is online. */
+  public boolean hasQuorum(DirectoryView view) {
+    return 2 * record.members().stream().filter(view::isOnline).count() > record.members().size();
+  }
+}
