@@ -1,5 +1,7 @@
 package io.troupe.gateway.content;
 
+import io.troupe.gateway.succession.UnsyncedLog;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -94,6 +96,13 @@ public final class Flush {
     this.rules = rules;
     this.rewrites = rewrites;
     this.former = new FormerOsds(cluster, mrc, retry.timer());
+  }
+
+  /** See {@link io.troupe.gateway.succession.Succession#logUnsyncedIn}. */
+  public void logUnsyncedIn(UnsyncedLog log, VolumeId volume, Set<Long> openInodes) {
+    if (rules.keep(Rules.Rule.LOG_UNSYNCED_WRITES)) {
+      leftovers.logIn(log, volume, openInodes);
+    }
   }
 
   /** A regular file that this client did not have open. */

@@ -106,6 +106,7 @@ final class FlushCore {
   private KnownContent.@Nullable Report report;
   private long reportAloneSince;
   private long reportChanges;
+  private long lastLoggedWrite;
   private SyncPoint thisSync = SyncPoint.NONE;
 
   /** The MRC is asked what it has on its disk, and may have to be told again then. */
@@ -237,6 +238,7 @@ final class FlushCore {
   private void askOsds(Flushing how, List<FlushStep> steps) {
     if (how.syncsBytes()) {
       boolean soon = !how.isDurable() && state.syncsLater();
+      lastLoggedWrite = content.logged().lastWrite();
       content.takeUnsynced().forEach((osd, mine) -> ask(osd, Optional.of(mine), soon, steps));
     }
     if (how.isDurable()) {
@@ -360,18 +362,24 @@ final class FlushCore {
     }
     if (!lost) {
       content.kept().synced(osd, q.until(), s.incarnation());
+      content.logged().settled(osd, lastLoggedWrite);
       return answered(OK, steps);
     }
     boolean isAllKept = !content.kept().takeDropped(osd) && q.mine().get().kept();
     // One that has left the file to another takes nothing, but may have all by now.
     boolean isMade =
         s.takesRewrites() || (isAllKept && !content.kept().isBehind(osd, s.incarnation()));
+    Result<Done> result = OK;
+    if (!isMade || !isAllKept) {
+      result = lost("OSD " + osd, steps); // logs the loss before its evidence is removed
+      content.logged().settled(osd, lastLoggedWrite);
+    }
     if (isMade) {
       ask(new FlushStep.Rewrite(osd, s.incarnation()), steps);
     } else {
       content.kept().lost(osd, s.incarnation());
     }
-    return answered(isMade && isAllKept ? OK : lost("OSD " + osd, steps), steps);
+    return answered(result, steps);
   }
 
   /**
@@ -479,8 +487,9 @@ final class FlushCore {
           return true;
         }
       }
-      if (leftovers.takeLoss(file) && rules.keep(Rules.Rule.REMEMBER_WHAT_IS_LEFT)) {
+      if (leftovers.hasLoss(file) && rules.keep(Rules.Rule.REMEMBER_WHAT_IS_LEFT)) {
         lost("an OSD", steps);
+        boolean unused = leftovers.takeLoss(file);
       }
       lastSync = outcome instanceof Result.Ok<Done> ? thisSync : SyncPoint.NONE;
     }

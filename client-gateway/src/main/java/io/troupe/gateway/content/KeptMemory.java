@@ -155,7 +155,7 @@ public final class KeptMemory {
     }
     int length = (int) bytes.byteSize();
     Optional<Copy> copy =
-        preferred.flatMap(j -> allocate(j, length)).or(() -> allocate(inMemory, length));
+        preferred.flatMap(j -> allocate(j, length)).or(() -> allocateVolatile(length));
     try {
       copy.ifPresent(c -> c.entry().append(bytes));
       return copy;
@@ -165,6 +165,12 @@ public final class KeptMemory {
     }
   }
 
+  private Optional<Copy> allocateVolatile(int capacityBytes) {
+    Optional<Copy> copy = allocate(inMemory, capacityBytes);
+    copy.ifPresent(c -> c.isVolatile = true);
+    return copy;
+  }
+
   private synchronized void used(int bytes) {
     usedBytes += bytes;
   }
@@ -172,6 +178,7 @@ public final class KeptMemory {
   /** A journal entry that counts against the limit. Its last owner closes it, once. */
   final class Copy implements AutoCloseable {
     private final JournalEntry entry;
+    private boolean isVolatile;
 
     private Copy(JournalEntry entry) {
       this.entry = entry;
@@ -179,6 +186,11 @@ public final class KeptMemory {
 
     JournalEntry entry() {
       return entry;
+    }
+
+    /** Whether the copy ends with this process. */
+    boolean isVolatile() {
+      return isVolatile;
     }
 
     /** See {@link JournalEntry#shrink}. */

@@ -151,7 +151,7 @@ final class KeptWrites {
    * Lets those go that an OSD has not taken for long though it was asked for them all the time, and
    * others need room: where it loses them the next flush tells. To be asked now and then.
    */
-  void makeRoom(Instant now, boolean isNeeded, Duration patience) {
+  void makeRoom(Instant now, boolean isNeeded, Duration patience, LoggedWrites logged) {
     Map<OsdId, Long> old = new HashMap<>(0);
     synchronized (this) {
       if (!isNeeded || isEmpty) {
@@ -163,8 +163,11 @@ final class KeptWrites {
       }
       if (markedAt != null) {
         for (Map.Entry<OsdId, Lane> lane : lanes.entrySet()) {
-          if (lane.getValue().writes.stream().anyMatch(w -> w.number <= marked)) {
+          for (Write w : lane.getValue().writes) {
+            if (w.number <= marked) {
             old.put(lane.getKey(), marked);
+            logged.add(w.osd, w.incarnation);
+            }
           }
         }
         dropped.putAll(old);

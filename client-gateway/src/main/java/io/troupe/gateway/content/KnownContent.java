@@ -1,5 +1,7 @@
 package io.troupe.gateway.content;
 
+import java.util.function.Supplier;
+import io.troupe.gateway.succession.UnsyncedLog;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
@@ -82,6 +84,7 @@ public final class KnownContent {
 
   private final Map<OsdId, Unsynced> unsynced = new HashMap<>();
   private final KeptWrites kept = new KeptWrites();
+  private final LoggedWrites logged;
   private final SizeMark mark = new SizeMark();
   private int writesUnderWay;
   private long writesDone;
@@ -105,6 +108,11 @@ public final class KnownContent {
   private volatile Target target;
 
   KnownContent(FileDescription d, Rules rules) {
+    this(d, rules, () -> UnsyncedLog.NONE);
+  }
+
+  KnownContent(FileDescription d, Rules rules, Supplier<UnsyncedLog> log) {
+    this.logged = new LoggedWrites(d.attributes().inode(), log);
     this.rules = rules;
     this.xlocs =
         d.xlocs()
@@ -151,6 +159,10 @@ public final class KnownContent {
   /** What was written and is not synced. */
   KeptWrites kept() {
     return kept;
+  }
+
+  LoggedWrites logged() {
+    return logged;
   }
 
   /** Up to where reads need not wait for a cut. */
@@ -272,7 +284,15 @@ public final class KnownContent {
    *
    * @param isKept it can be written again
    */
-  synchronized void acknowledged(OsdId osd, long incarnation, boolean isKept) {
+  void acknowledged(OsdId osd, long incarnation, boolean isKept) {
+    acknowledged(osd, incarnation, isKept, isKept);
+  }
+
+  /** A write that is kept, but not journaled, can be replayed only by this process. */
+  synchronized void acknowledged(OsdId osd, long incarnation, boolean isKept, boolean isJournaled) {
+    if (!isJournaled) {
+      logged.add(osd, incarnation);
+    }
     Unsynced known = unsynced.get(osd);
     if (known == null || !known.isBy(incarnation) || (known.kept() && !isKept)) {
       unsynced(osd, Unsynced.acknowledgedBy(incarnation, isKept));
@@ -337,7 +357,7 @@ public final class KnownContent {
    * others had not was under way then: its own caller has to be told, too.
    */
   synchronized void lossTold() {
-    losses++;
+    logged.lost(++losses);
     target = newTarget();
   }
 

@@ -1,5 +1,8 @@
 package io.troupe.gateway.content;
 
+import java.util.concurrent.ConcurrentHashMap;
+import io.troupe.gateway.succession.UnsyncedLog;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
 import java.util.ArrayList;
@@ -24,8 +27,9 @@ final class Leftovers {
    *
    * @param boot of the machine that took it over
    * @param number another one for each time
+   * @param logId of its entry in the {@link UnsyncedLog}
    */
-  record Left(long boot, long number) {}
+  record Left(long boot, long number, int logId) {}
 
   /**
    * An OSD is to sync.
@@ -36,24 +40,57 @@ final class Leftovers {
   record Question(OsdId osd, FileId file, Map<FileId, Left> files) {}
 
   private final Map<OsdId, Map<FileId, Left>> waiting = new HashMap<>();
-  private final Set<FileId> lost =
-      Collections.newSetFromMap(
-          new LinkedHashMap<>() {
-            private static final long serialVersionUID = 1L;
 
-            @Override
-            protected boolean removeEldestEntry(Map.Entry<FileId, Boolean> eldest) {
-              return size() > MAX_LOST;
-            }
-          });
+  /** With the ids of their log entries, oldest first. */
+  private final LinkedHashMap<FileId, Integer> lost = new LinkedHashMap<>();
+
+  /** Log entries of the previous process, by inode and id, until their files are reopened. */
+  private final Map<Long, Map<Integer, UnsyncedLog.Acknowledged>> inherited = new ConcurrentHashMap<>();
+
+  private volatile UnsyncedLog log = UnsyncedLog.NONE;
   private long number;
+
+  UnsyncedLog log() {
+    return log;
+  }
+
+  /** Uses that log from now on, and takes over the entries that a dead process has left in it. */
+  synchronized void logIn(UnsyncedLog log, VolumeId volume, Set<Long> openInodes) {
+    this.log = log;
+    Map<Integer, UnsyncedLog.Entry> entries = log.entries();
+    entries.forEach((id, entry) -> {
+      FileId file = new FileId(volume, entry.inode());
+      switch (entry) {
+        case UnsyncedLog.Acknowledged a when openInodes.contains(a.inode()) -> {
+          inherited.computeIfAbsent(a.inode(), i -> new HashMap<>()).put(id, a);
+          return;
+        }
+        case UnsyncedLog.Acknowledged _ -> addLoss(file); // its close has failed
+        case UnsyncedLog.Syncing s -> add(file, s.osd(), s.boot());
+        case UnsyncedLog.Lost _ -> addLoss(file);
+      }
+      log.remove(id);
+    });
+  }
+
+  /** Gives a reopened file the writes of the dead process, for its next sync to check. */
+  void passInherited(long inode, KnownContent content) {
+    Map<Integer, UnsyncedLog.Acknowledged> entries = inherited.isEmpty() ? null : inherited.remove(inode);
+    if (entries != null) {
+      entries.values().forEach(a -> content.acknowledged(a.osd(), a.incarnation()));
+      entries.keySet().forEach(log::remove);
+    }
+  }
 
   /** An OSD has taken over what was written to the file. */
   synchronized void add(FileId file, OsdId osd, long boot) {
-    Left before =
-        waiting.computeIfAbsent(osd, o -> new HashMap<>()).put(file, new Left(boot, number++));
-    if (before != null && isLost(osd, before, boot)) {
-      lost.add(file);
+    Left left = new Left(boot, number++, log.add(new UnsyncedLog.Syncing(file.inode(), osd, boot)));
+    Left before = waiting.computeIfAbsent(osd, o -> new HashMap<>()).put(file, left);
+    if (before != null) {
+      if (isLost(osd, before, boot)) {
+        addLoss(file);
+      }
+      log.remove(before.logId());
     }
   }
 
@@ -113,9 +150,12 @@ final class Leftovers {
     }
     int missing = 0;
     for (Map.Entry<FileId, Left> e : asked.entrySet()) {
-      if (files.remove(e.getKey(), e.getValue()) && isLost(osd, e.getValue(), boot)) {
-        lost.add(e.getKey());
-        missing++;
+      if (files.remove(e.getKey(), e.getValue())) {
+        if (isLost(osd, e.getValue(), boot)) {
+          addLoss(e.getKey());
+          missing++;
+        }
+        log.remove(e.getValue().logId());
       }
     }
     if (files.isEmpty()) {
@@ -130,9 +170,16 @@ final class Leftovers {
     return left == null ? Map.of() : Map.of(file, left);
   }
 
-  /** Buffered writes to a file were lost after its last close. */
+  /** Writes to a file are lost, and its next fsync has to report it. */
   synchronized void addLoss(FileId file) {
-    lost.add(file);
+    lost.computeIfAbsent(file, f -> log.add(new UnsyncedLog.Lost(f.inode())));
+    if (lost.size() > MAX_LOST) {
+      log.remove(lost.pollFirstEntry().getValue());
+    }
+  }
+
+  synchronized boolean hasLoss(FileId file) {
+    return lost.containsKey(file);
   }
 
   /** Whether there are files of which something is lost and nobody was told. */
@@ -142,6 +189,10 @@ final class Leftovers {
 
   /** Whether something of the file is lost and nobody was told: who asks tells it. */
   synchronized boolean takeLoss(FileId file) {
-    return lost.remove(file);
+    Integer logId = lost.remove(file);
+    if (logId != null) {
+      log.remove(logId);
+    }
+    return logId != null;
   }
 }

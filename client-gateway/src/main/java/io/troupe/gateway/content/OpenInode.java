@@ -47,7 +47,8 @@ public final class OpenInode {
     this.file = file;
     this.leftovers = leftovers;
     this.voucher = new HeldVoucher(file.inode());
-    this.content = new KnownContent(d, rules);
+    this.content = new KnownContent(d, rules, leftovers::log);
+    leftovers.passInherited(file.inode(), content);
     this.flushes = new FlushCore(file, content, leftovers, environment, rules);
   }
 
@@ -203,21 +204,27 @@ public final class OpenInode {
 
   /** See {@link KeptWrites#makeRoom}. */
   public void makeRoom(Instant now, KeptMemory memory) {
-    content.kept().makeRoom(now, memory.isHalfFull(), memory.patience());
+    content.kept().makeRoom(now, memory.isHalfFull(), memory.patience(), content.logged());
   }
 
   /** Nobody has it open any more, nor flushes it. */
   public void forget() {
     content.kept().close();
     bypassJournal();
-    if (sender.flatMap(WriteSender::takeError).isPresent()) {
+    if (sender.flatMap(WriteSender::takeError).isPresent() || content.logged().hasUnreportedLoss()) {
       leftovers.addLoss(file);
     }
+    content.logged().clear();
   }
 
   /** How often OSDs have lost writes to it. */
   public int losses() {
     return content.losses();
+  }
+
+  /** A program has received an error for so many {@link #losses}. */
+  public void lossesReported(int losses, boolean toAllHandles) {
+    content.logged().reported(losses, toAllHandles);
   }
 
   public boolean isFlushing() {

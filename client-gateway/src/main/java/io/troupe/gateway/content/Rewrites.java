@@ -104,11 +104,12 @@ public final class Rewrites {
     }
     OpenInode open = attempt.open;
     KeptWrites kept = open.content().kept();
+    boolean isJournaled = copy.isPresent() && !copy.get().isVolatile();
     boolean isKept = copy.isPresent() && kept.add(osd, request, copy.get(), attempt, t);
     if (!isKept) {
       copy.ifPresent(KeptMemory.Copy::close);
     }
-    open.content().acknowledged(osd, t.incarnation(), isKept);
+    open.content().acknowledged(osd, t.incarnation(), isKept, isKept && isJournaled);
     if (isKept) {
       replayIfRestarted(open, osd, t.incarnation());
     }
@@ -275,6 +276,9 @@ public final class Rewrites {
           }
           if (result instanceof Result.Failed<Transfer> f && IS_OVER.contains(f.errno())) {
             boolean isLost = f.errno() != Errno.ESTALE; // of a deleted file nobody needs it
+            if (isLost) { // the next flush counts this loss
+              open.content().logged().lost(open.losses() + 1);
+            }
             if (kept.givenUp(w, isLost)) {
               LOG.warn(
                   "file={} osd={} event=not-written-again cause=\"{}\"",

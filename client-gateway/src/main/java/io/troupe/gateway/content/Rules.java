@@ -26,7 +26,9 @@ public record Rules(Set<Rule> kept) {
     /** What was written again is to be synced once more. */
     SYNC_REWRITES,
     /** And tells what an OSD has lost of what a close left to it. */
-    REMEMBER_WHAT_IS_LEFT
+    REMEMBER_WHAT_IS_LEFT,
+    /** After a takeover, an fsync also checks the writes that were not in the journal. */
+    LOG_UNSYNCED_WRITES
   }
 
   public static final Rules ALL = new Rules(EnumSet.allOf(Rule.class));

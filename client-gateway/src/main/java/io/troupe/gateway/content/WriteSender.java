@@ -449,10 +449,10 @@ final class WriteSender {
       return false;
     }
     boolean isKept = content.kept().add(osd, request, extent.copy, WriteBack.NO_ATTEMPT, transfer);
+    content.acknowledged(osd, transfer.incarnation(), isKept);
     if (!isKept) {
       smallFile.add(osd, extent.copy, content.sizeBytes());
     }
-    content.acknowledged(osd, transfer.incarnation(), isKept);
     settle();
     return isKept;
   }

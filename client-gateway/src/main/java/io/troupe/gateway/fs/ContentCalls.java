@@ -207,19 +207,21 @@ record ContentCalls(
   }
 
   CompletionStage<Result<Done>> flush(long handle) {
+    Memo memo = Memo.ofCall();
     OpenInode open = files.ofHandle(handle);
     return open == null
         ? badHandle(handle)
-        : flush.close(open).thenApply(r -> files.withLosses(handle, open.withWriteError(r), false));
+        : flush.close(open).thenApply(r -> files.withLosses(handle, open.withWriteError(r), false, memo));
   }
 
   CompletionStage<Result<Done>> fsync(long handle, Flushing how) {
+    Memo memo = Memo.ofCall();
     OpenInode open = files.ofHandle(handle);
     return open == null
         ? badHandle(handle)
         : flush
             .of(open, how)
-            .thenApply(r -> files.withLosses(handle, open.withWriteError(r), true));
+            .thenApply(r -> files.withLosses(handle, open.withWriteError(r), true, memo));
   }
 
   /**

@@ -1,5 +1,7 @@
 package io.troupe.gateway.fs;
 
+import java.util.Set;
+import io.troupe.gateway.succession.UnsyncedLog;
 import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.delegation.Term;
 import io.troupe.actors.directory.Protocol;
@@ -168,6 +170,17 @@ record TakeOver(
   @Override
   public Optional<Written> written(long handle) {
     return Optional.ofNullable(files.ofHandle(handle)).map(open -> open.content().written());
+  }
+
+  @Override
+  public void logUnsyncedIn(UnsyncedLog log, List<Inherited> handles) {
+    flush.logUnsyncedIn(log, volume, Set.copyOf(handles.stream().map(Inherited::inode).toList()));
+  }
+
+  @Override
+  public CompletionStage<Result<Done>> flushBuffers() {
+    return Flush.together(files.all().stream().map(open -> flush.of(open, Flushing.CLOSE)).toList())
+        .thenCompose(data -> partitions.ask(mrc::sync).thenApply(metadata -> metadata instanceof Result.Failed<?> f ? f.as() : data));
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.troupe.gateway.opens;
 
+import io.troupe.gateway.succession.Memo;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -45,9 +46,13 @@ public final class Handles {
     /** How many losses of the file whoever has this knows of. */
     volatile int told;
 
+    /** The same, once the reply has left this process. */
+    volatile int delivered;
+
     Handle(OpenInode file) {
       this.file = file;
       this.told = file.losses();
+      this.delivered = told;
     }
   }
 
@@ -77,8 +82,9 @@ public final class Handles {
    * whosever flush has found out.
    *
    * @param last it is not told again
+   * @param memo of the call; if the process dies before the reply, its successor reports the loss
    */
-  public Result<Done> withLosses(long handle, Result<Done> flushed, boolean last) {
+  public Result<Done> withLosses(long handle, Result<Done> flushed, boolean last, Memo memo) {
     Handle known = byHandle.get(handle);
     if (known == null) {
       return flushed;
@@ -88,9 +94,19 @@ public final class Handles {
     if (last) {
       known.told = losses;
     }
+    if (untold) {
+      memo.afterwards(() -> lossesReported(known, losses, last));
+    }
     return untold && flushed instanceof Result.Ok<Done>
         ? Result.failed(Errno.EIO, "an OSD has lost writes to file " + known.file.file())
         : flushed;
+  }
+
+  private void lossesReported(Handle handle, int losses, boolean last) {
+    if (last) {
+      handle.delivered = losses;
+    }
+    handle.file.lossesReported(losses, byHandle.values().stream().noneMatch(h -> h.file.equals(handle.file) && h.delivered < losses));
   }
 
   public @Nullable OpenInode ofInode(long inode) {
@@ -199,6 +215,8 @@ public final class Handles {
   /** A handle gets the number that it had in another process; returns its file. */
   public OpenInode renumber(long handle, long before) {
     Handle known = Objects.requireNonNull(byHandle.remove(handle));
+    known.told = 0; // the handle is older than any loss that this process has found
+    known.delivered = 0;
     byHandle.put(before, known);
     return known.file;
   }

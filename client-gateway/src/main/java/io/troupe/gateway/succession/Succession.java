@@ -1,5 +1,9 @@
 package io.troupe.gateway.succession;
 
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.locks.Lock;
 import java.util.List;
@@ -62,6 +66,22 @@ public interface Succession {
 
   /** Sets the listener that corrects earlier results of {@link #written}. */
   default void onRollback(RollbackListener listener) {}
+
+  /**
+   * Records unsynced writes in that log from now on, and inherits its entries. Call it once, before
+   * {@link #takeOver} or the first write.
+   *
+   * @param handles of the previous process
+   */
+  default void logUnsyncedIn(UnsyncedLog log, List<Inherited> handles) {}
+
+  /**
+   * Sends all buffered data and metadata to the servers, before a planned takeover. Unlike a sync,
+   * it leaves write errors for the programs to receive.
+   */
+  default CompletionStage<Result<Done>> flushBuffers() {
+    return CompletableFuture.completedFuture(Result.ok(Done.DONE));
+  }
 
   /**
    * Goes on for a client that is dead: its handles and locks are this one's, and then the MRCs wait

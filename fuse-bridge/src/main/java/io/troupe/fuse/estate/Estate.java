@@ -1,5 +1,6 @@
 package io.troupe.fuse.estate;
 
+import io.troupe.gateway.succession.UnsyncedLog;
 import io.troupe.fuse.protocol.Roots;
 import io.troupe.gateway.succession.Succession;
 import java.lang.foreign.MemorySegment;
@@ -14,7 +15,8 @@ import java.util.Optional;
  *
  * <pre>
  *   header   | minor (8) | flags (8) | device (8) | roots (8) | holder (8) | session (2 + 78) | directory (2 + 4096) |
- *   slots    see {@link NotedHandles}, {@link NotedLocks}, {@link NotedRequests}
+ *   slots    see {@link NotedHandles}, {@link NotedLocks}, {@link NotedRequests},
+ *            {@link NotedUnsynced}, {@link NotedRemovals}; slots of an unknown kind are ignored
  * </pre>
  */
 public final class Estate {
@@ -38,6 +40,8 @@ public final class Estate {
   private final NotedHandles handles;
   private final NotedLocks locks;
   private final NotedRequests requests;
+  private final UnsyncedLog unsynced;
+  private final NotedRemovals removals;
   private volatile Optional<Succession.Identity> noted = Optional.empty();
 
   Estate(MemorySegment memory) {
@@ -46,6 +50,8 @@ public final class Estate {
     this.handles = new NotedHandles(slots);
     this.locks = new NotedLocks(slots);
     this.requests = new NotedRequests(slots);
+    this.unsynced = new NotedUnsynced(slots);
+    this.removals = new NotedRemovals(slots);
   }
 
   /** Of a new mount, in memory that is all zeros. */
@@ -114,6 +120,14 @@ public final class Estate {
 
   public NotedLocks locks() {
     return locks;
+  }
+
+  public UnsyncedLog unsynced() {
+    return unsynced;
+  }
+
+  public NotedRemovals removals() {
+    return removals;
   }
 
   public NotedRequests requests() {

@@ -72,9 +72,7 @@ public final class NotedHandles {
       if (slots.word(slot, EPOCH) != w.truncateEpoch() + 1L) {
         slots.set(slot, EPOCH, 0); // no size counts with another epoch than its own
       }
-      // The conversion saturates, because a program can set any time.
-      Duration mtime = Duration.ofSeconds(w.mtime().seconds(), w.mtime().nanos());
-      slots.set(slot, MTIME, TimeUnit.NANOSECONDS.convert(mtime));
+      slots.set(slot, MTIME, Slots.nanos(w.mtime()));
       slots.set(slot, SIZE, w.sizeBytes());
       slots.set(slot, EPOCH, w.truncateEpoch() + 1L);
     }
@@ -129,7 +127,7 @@ public final class NotedHandles {
 
   private Handle handle(int slot) {
     long epoch = slots.word(slot, EPOCH);
-    FileTime mtime = FileTime.of(Instant.EPOCH.plusNanos(slots.word(slot, MTIME)));
+    FileTime mtime = slots.time(slot, MTIME);
     Optional<Succession.Written> written =
         epoch == 0
             ? Optional.empty()

@@ -1,5 +1,9 @@
 package io.troupe.fuse.estate;
 
+import java.time.Duration;
+import io.troupe.actors.fs.FileTime;
+import java.time.Instant;
+import java.util.concurrent.TimeUnit;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import java.lang.foreign.MemorySegment;
@@ -54,6 +58,15 @@ final class Slots {
 
   long word(int slot, int word) {
     return memory.get(ValueLayout.JAVA_LONG, at(slot, word));
+  }
+
+  FileTime time(int slot, int word) {
+    return FileTime.of(Instant.EPOCH.plusNanos(word(slot, word)));
+  }
+
+  /** The conversion saturates, because a program can set any time. */
+  static long nanos(FileTime time) {
+    return TimeUnit.NANOSECONDS.convert(Duration.ofSeconds(time.seconds(), time.nanos()));
   }
 
   /** Behind all stores before it. */

@@ -45,6 +45,11 @@ final class Bequest {
 
   /** Before the first request. */
   void begin(Estate estate) {
+    fs.succession().orElseThrow().logUnsyncedIn(estate.unsynced(), List.of());
+    keep(estate);
+  }
+
+  private void keep(Estate estate) {
     Succession client = fs.succession().orElseThrow();
     estate.identity(client.identity());
     client.onRollback(estate.handles()::rollBack);
@@ -56,6 +61,7 @@ final class Bequest {
     List<NotedHandles.Handle> handles = estate.handles().all();
     List<Succession.Inherited> files = handles.stream().map(NotedHandles.Handle::file).toList();
     Succession client = fs.succession().orElseThrow();
+    client.logUnsyncedIn(estate.unsynced(), files);
     client.onRollback(estate.handles()::rollBack); // the takeover itself can discard writes
     List<Long> lost = client.takeOver(estate.identity(), files, estate.locks().all());
     if (!lost.isEmpty()) {
@@ -63,7 +69,7 @@ final class Bequest {
           "files={} event=not-opened-again effect=\"who has them open gets EBADF\"", lost.size());
     }
     handles.forEach(h -> byRequest.put(h.request(), h.file()));
-    begin(estate);
+    keep(estate);
     return handles;
   }
 
@@ -97,6 +103,7 @@ final class Bequest {
           Opcode.SETXATTR,
           Opcode.REMOVEXATTR ->
           true;
+      case Opcode.FSYNC -> true; // it reports a loss once
       case Opcode.OPEN -> OpenIn.truncates(OpenIn.flags(r.memory(), r.body()));
       case Opcode.SETATTR -> (SetAttrIn.valid(r.memory(), r.body()) & SetAttrIn.SIZE) != 0;
       case Opcode.WRITE -> WriteIn.appends(r.memory(), r.body());

@@ -137,12 +137,14 @@ public final class Operations implements Handler {
   /** From now on all is noted there that the next process has to know. */
   public void leaveIn(Estate estate) {
     session.bequest().begin(estate);
+    session.removed().keepIn(estate.removals());
   }
 
   /** The same, going on with what another process has left there; before all else. */
   public void takeOver(Estate estate) throws InterruptedException {
     number(estate.mount().roots());
     init.wasDone(estate.mount().minor(), estate.mount().flags());
+    session.removed().keepIn(estate.removals());
     for (NotedHandles.Handle h : session.bequest().takeOver(estate)) {
       session.openFiles().opened(h.file().handle(), h.file().inode(), h.readWrite());
       session.kernel().pages().opened(h.file().inode(), true);

@@ -1,5 +1,6 @@
 package io.troupe.fuse.ops;
 
+import io.troupe.fuse.estate.NotedRemovals;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -22,17 +23,31 @@ final class RemovedInodes {
   static final int MAX = 1 << 16;
 
   private final Map<Long, Attributes> kept = new LinkedHashMap<>();
+  private Optional<NotedRemovals> noted = Optional.empty();
+
+  /** Takes over the inodes of the previous process, and records all changes for the next one. */
+  synchronized void keepIn(NotedRemovals removals) {
+    removals.all().forEach(a -> kept.put(a.inode(), a));
+    noted = Optional.of(removals);
+  }
+
+  private void put(Attributes a) {
+    kept.put(a.inode(), a);
+    noted.ifPresent(n -> n.put(a));
+  }
 
   /** Before the removal is answered: until then the kernel holds the inode. */
   synchronized void removed(Attributes last, FileTime now) {
-    kept.put(last.inode(), last.withLinks(0).withTimes(last.atime(), last.mtime(), now));
+    put(last.withLinks(0).withTimes(last.atime(), last.mtime(), now));
     if (kept.size() > MAX) {
-      kept.remove(kept.keySet().iterator().next());
+      forgotten(kept.keySet().iterator().next());
     }
   }
 
   synchronized void forgotten(long inode) {
-    kept.remove(inode);
+    if (kept.remove(inode) != null) {
+ noted.ifPresent(n -> n.remove(inode));
+}
   }
 
   synchronized Optional<Attributes> of(long inode) {
@@ -55,7 +70,9 @@ final class RemovedInodes {
             .withOwner(c.uid().orElse(a.uid()), c.gid().orElse(a.gid()))
             .withTimes(
                 c.atime().orElse(a.atime()), c.mtime().orElse(a.mtime()), c.ctime().orElse(now));
-    kept.computeIfPresent(a.inode(), (inode, old) -> changed);
+    if (kept.containsKey(a.inode())) {
+put(changed);
+}
     return changed;
   }
 }

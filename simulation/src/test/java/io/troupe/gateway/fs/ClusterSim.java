@@ -96,7 +96,7 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
     this.rules = rules;
     this.scenario = draw.apply(events);
     // Only a journal that has room tells the next process of a mount which writes are unsynced.
-    this.promises = new Promises(events, scenario.unsyncedMemoryBytes() >= 1 << 20);
+    this.promises = new Promises(events);
     this.mrcLink = new SimLink(events);
     Random disks = new Random(events.random.nextLong());
     for (int i = 0; i < Scenario.OSDS; i++) {
@@ -209,9 +209,6 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
   /** A message has arrived at the machine of an OSD. */
   void deliver(OsdId osd, FileId file, ReplicaCommand command) {
     events.trace("    OSD", osd, file.inode(), command);
-    if (command instanceof ReplicaCommand.Sync sync && sync.soon()) {
-      promises.content(file.inode()).leftToOsd();
-    }
     runningOsd(osd).ifPresent(o -> o.tell(file, command));
   }
 

@@ -83,7 +83,7 @@ final class FlushSimTest {
   }
 
   @ParameterizedTest
-  @EnumSource(Rules.Rule.class)
+  @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "LOG_UNSYNCED_WRITES")
   void aRuleThatIsLeftOutIsMissed(Rules.Rule rule) {
     requireMissed(rule.name(), knownToFail(rule), seed -> without(rule, seed, 0).run());
   }
@@ -149,6 +149,7 @@ final class FlushSimTest {
       case SYNC_FOR_OTHERS -> 645;
       case REMEMBER_WHAT_IS_LEFT -> 3748;
       case SYNC_REWRITES -> 478;
+      case LOG_UNSYNCED_WRITES -> throw new AssertionError("only ClusterSim has takeovers");
     };
   }
 }

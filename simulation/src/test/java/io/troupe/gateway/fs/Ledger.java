@@ -72,9 +72,6 @@ final class Ledger {
     /** The MRC may have lost its size, which a client notices only while the file stays open. */
     boolean isRolledBack;
 
-    /** A close or a timer has left it to its OSD to sync soon; only the process remembers that. */
-    boolean isLeftToOsd;
-
     Change(int client, byte value, boolean truncate, int from, int to, long begun) {
       this.client = client;
       this.value = value;
@@ -170,18 +167,14 @@ final class Ledger {
     changes.forEach(c -> c.atRisk |= c.client == client);
   }
 
-  /** The process of a client has died, and its successor does not know of these changes. */
-  void orphan(int client, Predicate<Change> which) {
-    changes.forEach(c -> c.isOrphaned |= c.client == client && which.test(c));
+  /** The machine of a client has died, and its next mount does not know of its changes. */
+  void orphan(int client) {
+    changes.forEach(c -> c.isOrphaned |= c.client == client);
   }
 
   /** Whether every client must see every change that has ended. */
   boolean isAllVisible() {
     return changes.stream().allMatch(c -> c.isDurable() || (!c.atRisk && c.visibleAt <= now));
-  }
-
-  void leftToOsd() {
-    changes.forEach(c -> c.isLeftToOsd = true);
   }
 
   /** The MRC has lost what it had not synced. */

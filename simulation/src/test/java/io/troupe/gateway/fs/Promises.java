@@ -32,7 +32,6 @@ final class Promises {
   final Set<Long> mayShowOldSize = new HashSet<>();
 
   private final SimEvents events;
-  private final boolean coversTakeOver;
   private final Map<Long, Ledger> contents = new LinkedHashMap<>();
   private final List<Ledger> metadata = new ArrayList<>();
   private boolean hasBeenAway;
@@ -42,14 +41,8 @@ final class Promises {
   /** A file that is created once, under a name of its own, and never removed. */
   record SmallFile(Name name, long inode, Ledger existence, Ledger.Change creation) {}
 
-  /**
-   * Makes one.
-   *
-   * @param coversTakeOver an fsync covers the writes that an earlier process of the mount accepted
-   */
-  Promises(SimEvents events, boolean coversTakeOver) {
+  Promises(SimEvents events) {
     this.events = events;
-    this.coversTakeOver = coversTakeOver;
     this.names = new SharedHistory(events::moment);
     this.owner = newMetadata();
   }
@@ -143,7 +136,7 @@ final class Promises {
 
   void machineDied(SimMount mount) {
     evicted(mount);
-    all().forEach(ledger -> ledger.orphan(mount.number, c -> true));
+    all().forEach(ledger -> ledger.orphan(mount.number));
   }
 
   /**
@@ -154,13 +147,8 @@ final class Promises {
    */
   void processDied(SimMount mount, boolean mayMissTerm) {
     mountIsAway();
-    for (Ledger content : contents.values()) {
-      content.orphan(
-          mount.number,
-          c -> (!coversTakeOver && c.succeeded) || c.isLeftToOsd || c.closedAt != Long.MAX_VALUE);
-      if (mayMissTerm) {
-        content.lostBy(mount.number);
-      }
+    if (mayMissTerm) {
+      contents.values().forEach(content -> content.lostBy(mount.number));
     }
   }
 

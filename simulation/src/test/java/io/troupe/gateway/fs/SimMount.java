@@ -74,6 +74,7 @@ final class SimMount implements OuterCache {
   private final List<Request<?>> requests = new ArrayList<>();
   private final Map<Long, Succession.Inherited> handles = new LinkedHashMap<>();
   private final Map<Long, Cached> attributes = new HashMap<>();
+  private MemoryUnsyncedLog unsynced = new MemoryUnsyncedLog();
   private MemoryShelf shelf = new MemoryShelf();
   private MemoryJournals journals = new MemoryJournals();
 
@@ -133,6 +134,7 @@ final class SimMount implements OuterCache {
       if (kind == Kind.DEFERRING && cluster.scenario.defersAtOnce()) {
         succession().backlogs().begin(shelf, 0);
       }
+      succession().logUnsyncedIn(unsynced, List.copyOf(handles.values()));
       succession().onRollback(SimMount.this::rollBack);
       ports.after(REPORT_INTERVAL, this::report);
     }
@@ -434,6 +436,7 @@ final class SimMount implements OuterCache {
     handles.clear();
     locks.clear();
     attributes.clear();
+    unsynced = new MemoryUnsyncedLog();
     shelf = new MemoryShelf();
     journals = new MemoryJournals();
     within(
