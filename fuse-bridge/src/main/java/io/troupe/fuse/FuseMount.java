@@ -1,5 +1,10 @@
 package io.troupe.fuse;
 
+import java.util.Collections;
+import java.nio.file.Files;
+import io.troupe.fuse.estate.RemountRequests;
+import io.troupe.fuse.transport.RequestGate;
+import io.troupe.fuse.estate.Successor;
 import io.troupe.actors.carry.CarryingThread;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -62,6 +67,7 @@ public final class FuseMount implements AutoCloseable {
   private final RequestPool pool;
   private final List<DeviceChannel> channels;
   private final List<Reader> readers;
+  private final RequestGate gate;
   private final CompletableFuture<Keeper> keeper = new CompletableFuture<>();
   private final AtomicInteger readersLeft;
   private final CompletableFuture<Void> unmounted = new CompletableFuture<>();
@@ -81,7 +87,8 @@ public final class FuseMount implements AutoCloseable {
     this.operations = operations;
     this.pool = pool;
     this.channels = channels;
-    this.readers = channels.stream().map(c -> new Reader(c, pool, operations)).toList();
+    this.gate = new RequestGate(operations);
+    this.readers = channels.stream().map(c -> new Reader(c, pool, gate)).toList();
     this.readersLeft = new AtomicInteger(channels.size());
   }
 
@@ -108,14 +115,14 @@ public final class FuseMount implements AutoCloseable {
   /**
    * Mounts a file system that can outlive this process.
    *
-   * @param successor the command of the next process, which finds an {@link Inheritance}; if empty,
+   * @param successor the next process, which finds an {@link Inheritance}; if empty,
    *     the mount ends with this process
    */
   public static FuseMount mount(
       InodeFileSystem fs,
       Path directory,
       FuseSettings settings,
-      Optional<List<String>> successor,
+      Optional<Successor> successor,
       OnMounted onMounted)
       throws IOException {
     return mount(fs, directory, settings, Mounter.ofThisUser(), successor, onMounted);
@@ -125,20 +132,15 @@ public final class FuseMount implements AutoCloseable {
    * Goes on with the mount of a process that has died: programs notice a pause.
    *
    * @param left with channels
-   * @param successor the command of the next one
    */
   public static FuseMount takeOver(
-      InodeFileSystem fs, Inheritance left, FuseSettings settings, List<String> successor)
+      InodeFileSystem fs, Inheritance left, FuseSettings settings, Successor successor)
       throws IOException, InterruptedException {
     Estate.Mount was = left.estate().mount();
     Operations operations =
         new Operations(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
     // What the dead one has let the kernel keep nobody can recall: others wait until that is over.
-    long valid =
-        Math.min(
-            Math.max(settings.entryTimeout().toMillis(), settings.attributeTimeout().toMillis()),
-            LONGEST_VALID.toMillis());
-    Thread.sleep(Math.max(0, valid - ManagementFactory.getRuntimeMXBean().getUptime()));
+    Thread.sleep(cacheValidity(settings).minusMillis(ManagementFactory.getRuntimeMXBean().getUptime()));
     operations.takeOver(left.estate());
     List<DeviceChannel> channels = left.channels().stream().map(DeviceChannel::of).toList();
     operations.notifyBy(channels.getFirst());
@@ -156,6 +158,7 @@ public final class FuseMount implements AutoCloseable {
             operations,
             pool,
             channels);
+    mount.acceptRemounts(fs);
     mount.keeper.complete(Keeper.start(left, successor));
     mount.start();
     LOG.info("taken over volume={} directory={}", settings.volume(), was.directory());
@@ -182,7 +185,7 @@ public final class FuseMount implements AutoCloseable {
       Path directory,
       FuseSettings settings,
       Mounter mounter,
-      Optional<List<String>> successor,
+      Optional<Successor> successor,
       OnMounted onMounted)
       throws IOException {
     Path path = MountPoint.prepare(directory, mounter);
@@ -204,7 +207,7 @@ public final class FuseMount implements AutoCloseable {
       Optional<Backstage> backstage,
       FuseSettings settings,
       Mounter mounter,
-      Optional<List<String>> successor,
+      Optional<Successor> successor,
       OnMounted onMounted)
       throws IOException {
     Path at = backstage.map(Backstage::path).orElse(path);
@@ -233,6 +236,7 @@ public final class FuseMount implements AutoCloseable {
               : Optional.empty();
       FuseMount mount =
           new FuseMount(path, settings, mounter, connection, operations, pool, channels);
+      mount.acceptRemounts(fs);
       mount.start();
       serving = true;
       mount.show(
@@ -271,6 +275,17 @@ public final class FuseMount implements AutoCloseable {
       operations.leaveIn(inheritance.estate());
     }
     return inheritance;
+  }
+
+  private static Duration cacheValidity(FuseSettings s) {
+    Duration longest = Collections.max(List.of(s.entryTimeout(), s.attributeTimeout()));
+    return Collections.min(List.of(longest, LONGEST_VALID));
+  }
+
+  private void acceptRemounts(InodeFileSystem fs) throws IOException {
+    Handover handover = new Handover(fs, gate, pool, readers.size(), cacheValidity(settings));
+    int owner = (Integer) Files.getAttribute(Path.of("/proc/self"), "unix:uid");
+    operations.acceptRemounts(new RemountRequests(owner, id -> handover.start(keeper, id)));
   }
 
   private static Caching caching(FuseSettings s) {

@@ -73,6 +73,11 @@ public final class Estate {
         : Optional.empty();
   }
 
+  /** The mount point; empty where {@link #left} is. */
+  static Optional<Path> directory(MemorySegment memory) {
+    return memory.get(ValueLayout.JAVA_LONG, 0) == FORMAT ? Optional.of(Path.of(text(memory, DIRECTORY))) : Optional.empty();
+  }
+
   private long word(int at) {
     return memory.get(ValueLayout.JAVA_LONG, at);
   }
@@ -84,6 +89,10 @@ public final class Estate {
   }
 
   private String text(int at) {
+    return text(memory, at);
+  }
+
+  private static String text(MemorySegment memory, int at) {
     return new String(
         memory
             .asSlice(at + 2L, memory.get(ValueLayout.JAVA_SHORT, at))

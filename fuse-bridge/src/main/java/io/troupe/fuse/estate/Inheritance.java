@@ -39,23 +39,28 @@ public record Inheritance(Estate estate, int memory, List<Integer> channels) {
   }
 
   /**
-   * What this process was started with; empty where it is the first of its mount.
+   * What this process was started with; empty where it is the first of its mount. A {@link
+   * Standby} must not call this before its turn, because it indexes the estate.
    *
    * @throws MountException where a later version has left it
    */
   public static Optional<Inheritance> ofThisProcess() throws IOException {
-    String numbers = System.getenv(VARIABLE);
+    String numbers = Standby.ofThisProcess().map(Standby::inherited).orElse(System.getenv(VARIABLE));
     if (numbers == null) {
       return Optional.empty();
     }
     List<Integer> all = Arrays.stream(numbers.split(",", -1)).map(Integer::valueOf).toList();
-    Estate estate =
-        Estate.left(map(all.getFirst()))
-            .orElseThrow(
-                () ->
-                    new MountException(
-                        "cannot take a mount over from a later version of Troupe; mount it anew"));
+    Estate estate = Estate.left(map(all.getFirst())).orElseThrow(Inheritance::unknownFormat);
     return Optional.of(new Inheritance(estate, all.getFirst(), all.subList(1, all.size())));
+  }
+
+  /** Reads only the header, so the process that writes the estate may still run. */
+  static Path mountPoint(int memory) throws IOException {
+    return Estate.directory(map(memory)).orElseThrow(Inheritance::unknownFormat);
+  }
+
+  private static MountException unknownFormat() {
+    return new MountException("cannot take a mount over from a later version of Troupe; mount it anew");
   }
 
   private static MemorySegment map(int fd) throws IOException {

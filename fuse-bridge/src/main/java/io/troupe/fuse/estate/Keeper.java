@@ -1,131 +1,241 @@
 package io.troupe.fuse.estate;
 
-import io.troupe.fuse.libc.Children;
-import io.troupe.fuse.libc.Descriptors;
-import java.io.IOException;
 import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.List;
-import java.util.Map;
-import java.util.concurrent.CountDownLatch;
-import java.util.concurrent.Semaphore;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Collectors;
+import java.util.concurrent.CountDownLatch;
+import java.io.IOException;
+import java.util.List;
+import ch.qos.logback.classic.Logger;
+import java.util.Map;
+import io.troupe.fuse.libc.MemoryFile;
+import io.troupe.fuse.mount.MountException;
+import java.util.Optional;
 import java.util.stream.Stream;
+import java.util.concurrent.TimeUnit;
 
 /**
- * A shell that waits for the death of this process. Then it starts the next one, which gets an
- * {@link Inheritance} and ends the shell when it serves; some times, where that fails. Where there
- * is no next one it ends the connection, if the dead process cannot: a thread that notifies the
- * kernel may wait there for a request that nobody will answer, and keeps all descriptors open.
- * Signals for the whole group, as Ctrl-C, are this process's to answer.
+ * The supervisor of a mount: a shell that waits for the death of this process, and then starts the
+ * {@link Successor}. That gets an {@link Inheritance}, and kills the shell when it serves.
+ *
+ * <p>An attempt that exceeds its time limit is killed, and the next gets twice as long. The shell
+ * retries indefinitely after a kill or a {@link Attempt#TEMPORARY_FAILURE}, and gives up after 30
+ * other failures in a row, which outlasts a package upgrade. It then aborts the connection if the
+ * dead process still holds it: a thread that notifies the kernel may wait there for ever.
+ *
+ * <p>While this process lives, the shell ignores signals to the process group, such as Ctrl-C.
  */
 public final class Keeper implements AutoCloseable {
-  /** Has the number of the shell that has started this process. */
-  private static final String VARIABLE = "TROUPE_KEEPER";
+  private static final Logger LOG = LoggerFactory.getLogger(Keeper.class);
 
-  private static final String SCRIPT =
+  /** The process id of the shell that has started this process. */
+  static final String VARIABLE = "TROUPE_KEEPER";
+
+  private static final long CHECK_SECONDS = 2;
+
+  // The shell polls because a background timer would keep the mount's descriptors open.
+  static final String SCRIPT =
       """
-      trap '' INT TERM HUP QUIT
-      dead=$1 device=$2 directory=$3
-      shift 3
+      trap '' INT TERM HUP QUIT PIPE
+      dead=$1 device=$2 directory=$3 limit=$4 handover=$5
+      shift 5
+      quit() { cut; exit; }
       cut() {
         set -- /proc/"$dead"/task/*
         [ $# -lt 2 ] || echo 1 >"/sys/fs/fuse/connections/$device/abort" || umount -f "$directory"
       } >/dev/null 2>&1
+      runs() {
+        read -r stat <"/proc/$1/stat" && case ${stat##*') '} in Z*) false ;; esac
+      } 2>/dev/null
+      supervise() {
+        ticks=$((limit * 4))
+        while runs "$1"; do
+          if [ $((ticks -= 1)) -lt 0 ]; then
+            kill -9 "$1"
+            echo "troupe: the takeover of $directory exceeded $limit s; trying again" >&2
+            [ "$limit" -gt 1800 ] || limit=$((limit * 2))
+            break
+          fi
+          sleep 0.25
+        done
+      }
       [ $# -gt 0 ] || exec >/dev/null 2>&1
       read -r never
-      [ $# -eq 0 ] || case $TROUPE_INHERITED in *,*) ;; *) sleep 1; cut ;; esac
-      [ $# -eq 0 ] || for try in 1 2 3 4 5 6; do
-        (trap - INT TERM HUP QUIT; export TROUPE_KEEPER=$$; exec "$@")
-        case $? in 0 | 130 | 143) break ;; 137) ;; *) sleep 1 ;; esac
+      [ $# -gt 0 ] || { sleep 2; quit; }
+      trap quit TERM
+      read -r crash rest </proc/uptime
+      case $TROUPE_INHERITED in *,*) ;; *) sleep 1; cut ;; esac
+      read -r state standby rest <"$handover"
+      [ "$state" != go ] || supervise "$standby"
+      try=0 failures=0
+      while [ $failures -lt 30 ]; do
+        try=$((try + 1))
+        (
+          trap - INT TERM HUP QUIT PIPE
+          export TROUPE_KEEPER=$$ TROUPE_ATTEMPT="$$ $try $crash"
+          exec "$@"
+        ) &
+        supervise $!
+        # A dead process with a thread that waits for the mount cannot be waited for.
+        sleep 0.1
+        if [ -e /proc/$! ]; then status=137; else wait $!; status=$?; fi
+        case $status in
+          0 | 130 | 143) quit ;;
+          137) [ $try -gt 3 ] || continue ;;
+          75) failures=0 ;;
+          *) failures=$((failures + 1)) ;;
+        esac
+        sleep $((try < 4 ? 1 : 3))
       done
-      [ $# -gt 0 ] || sleep 2
-      cut
+      echo "troupe: cannot take over $directory; unmount it and mount it again" >&2
+      quit
       """;
 
-  private final Children.Child child;
+  private final Estate.Mount mount;
+  private final List<Integer> inherited;
+  private final Successor successor;
+
+  /** See {@link Standby}. */
+  private final MemoryFile handover = MemoryFile.of("troupe-handover", new byte[0]);
+
   private final CountDownLatch closed = new CountDownLatch(1);
-  private final AtomicBoolean isClosing = new AtomicBoolean();
+  private WaitingChild shell;
 
-  private Keeper(Children.Child child) {
-    this.child = child;
+  private Keeper(Estate.Mount mount, List<Integer> inherited, Successor successor) throws IOException {
+    this.mount = mount;
+    this.inherited = inherited;
+    this.successor = successor;
+    this.shell = startShell();
   }
 
-  /** Of a mount that ends with this process. */
+  /** For a mount that ends with this process. */
   public static Keeper start(Estate.Mount mount) throws IOException {
-    return start(mount, List.of(), List.of());
+    return new Keeper(mount, List.of(), Successor.NONE);
   }
 
-  /**
-   * Of one that outlives it; it takes the place of the one that has started this process.
-   *
-   * @param successor the command of the next process
-   */
-  public static Keeper start(Inheritance inheritance, List<String> successor) throws IOException {
-    ProcessHandle.current()
-        .parent()
-        .filter(p -> Long.toString(p.pid()).equals(System.getenv(VARIABLE)))
-        .ifPresent(ProcessHandle::destroyForcibly);
-    return start(inheritance.estate().mount(), inheritance.descriptors(), successor);
-  }
-
-  private static Keeper start(Estate.Mount mount, List<Integer> descriptors, List<String> successor)
-      throws IOException {
-    Map<String, String> environment = new HashMap<>(System.getenv());
-    environment.put(
-        Inheritance.VARIABLE,
-        descriptors.stream().map(String::valueOf).collect(Collectors.joining(",")));
-    List<String> command = new ArrayList<>(List.of("/bin/sh", "-c", SCRIPT, "troupe-keeper"));
-    Stream.of(ProcessHandle.current().pid(), mount.device(), mount.directory())
-        .map(String::valueOf)
-        .forEach(command::add);
-    command.addAll(successor);
-    Keeper keeper =
-        new Keeper(
-            Children.start(
-                command,
-                environment.entrySet().stream().map(e -> e.getKey() + "=" + e.getValue()).toList(),
-                descriptors));
-    keeper.giveInputToThread();
+  /** For a mount that outlives this process. Replaces the supervisor of the previous process. */
+  public static Keeper start(Inheritance inheritance, Successor successor) throws IOException {
+    previous().ifPresent(ProcessHandle::destroyForcibly);
+    Keeper keeper = new Keeper(inheritance.estate().mount(), inheritance.descriptors(), successor);
+    Thread.ofPlatform().daemon().name("fuse-keeper-check").start(keeper::keepAlive);
     return keeper;
   }
 
-  /** Those of the process are closed only when its last thread has gone. */
-  private void giveInputToThread() {
-    AtomicBoolean isAlone = new AtomicBoolean();
-    Semaphore tried = new Semaphore(0);
-    Thread.ofPlatform()
-        .daemon()
-        .name("fuse-keeper")
-        .start(
-            () -> {
-              try {
-                isAlone.set(Children.keepAlone(child.input()));
-              } catch (IOException e) {
-                isAlone.set(false); // it serves as well as one of the process, nearly always
-              } finally {
-                tried.release();
-              }
-              try {
-                closed.await();
-              } catch (InterruptedException e) {
-                Thread.currentThread().interrupt();
-              }
-              Descriptors.close(child.input());
-            });
-    tried.acquireUninterruptibly();
-    if (isAlone.get()) {
-      Descriptors.close(child.input());
+  private static Optional<ProcessHandle> previous() throws IOException {
+    Optional<Standby> standby = Standby.ofThisProcess();
+    return standby.isPresent()
+        ? standby.get().supervisor()
+        : ProcessHandle.current().parent().filter(p -> Long.toString(p.pid()).equals(System.getenv(VARIABLE)));
+  }
+
+  private WaitingChild startShell() throws IOException {
+    Map<String, String> environment = successor.environment(mount.directory());
+    environment.put(Inheritance.VARIABLE, inheritedNumbers());
+    List<String> command = new ArrayList<>(List.of("/bin/sh", "-c", SCRIPT, "troupe-keeper"));
+    Stream.of(ProcessHandle.current().pid(), mount.device(), mount.directory(), successor.limit().toSeconds(), handover.path())
+        .map(String::valueOf)
+        .forEach(command::add);
+    command.addAll(successor.command());
+    return new WaitingChild(command, environment, descriptors());
+  }
+
+  private String inheritedNumbers() {
+    return inherited.stream().map(String::valueOf).collect(Collectors.joining(","));
+  }
+
+  private List<Integer> descriptors() {
+    List<Integer> all = new ArrayList<>(inherited);
+    all.add(handover.fd());
+    successor.files().forEach(file -> all.add(file.fd()));
+    return all;
+  }
+
+  private void keepAlive() {
+    try {
+      boolean wasDead = false;
+      while (!closed.await(CHECK_SECONDS, TimeUnit.SECONDS)) {
+        // The delay lets an operator kill both processes, one after the other.
+        wasDead = isShellDead() && !(wasDead && restartShell());
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+    }
+  }
+
+  private synchronized boolean isShellDead() {
+    return closed.getCount() > 0 && !shell.isAlive();
+  }
+
+  private synchronized boolean restartShell() {
+    try {
+      if (isShellDead()) {
+        shell.close();
+        shell = startShell();
+        LOG.warn("directory={} event=supervisor-restarted", mount.directory());
+      }
+      return true;
+    } catch (IOException e) {
+      LOG.error("directory={} event=supervisor-missing cause=\"{}\"", mount.directory(), e.getMessage());
+      return false;
+    }
+  }
+
+  /** The last step of a handover that may fail. */
+  @FunctionalInterface
+  public interface Preparation {
+    void run() throws IOException, InterruptedException;
+  }
+
+  /**
+   * Starts a {@link Standby}, waits until it is connected, runs the preparation, and makes the
+   * standby the next process. The caller must then exit. One thread at a time may call this.
+   *
+   * @param request the id of the remount
+   * @throws IOException with one line for the user; this process remains the mount's server
+   */
+  public void handOver(String request, Preparation preparation) throws IOException, InterruptedException {
+    WaitingChild standby = startStandby(request);
+    boolean isCommitted = false;
+    try {
+      long pid = Standby.awaitReady(handover, standby, successor.limit());
+      preparation.run();
+      commit(standby, pid);
+      isCommitted = true;
+    } finally {
+      if (!isCommitted) {
+        standby.close();
+      }
+    }
+  }
+
+  private synchronized WaitingChild startStandby(String request) throws IOException {
+    requireOpen();
+    handover.writeLine("");
+    Map<String, String> environment = successor.environment(mount.directory());
+    environment.put(Standby.VARIABLE, new Standby(handover, inheritedNumbers(), request).encode());
+    return new WaitingChild(successor.command(), environment, descriptors());
+  }
+
+  private synchronized void commit(WaitingChild standby, long pid) throws IOException {
+    requireOpen();
+    if (!standby.isAlive() || !restartShell()) {
+      throw new MountException("the new process or the supervisor has died; see the mount's log");
+    }
+    Standby.promote(handover, pid, shell.pid());
+  }
+
+  private void requireOpen() throws MountException {
+    if (closed.getCount() == 0) {
+      throw new MountException("the volume is being unmounted");
     }
   }
 
   /** The mount ends with this process from now on. */
   @Override
-  public void close() {
-    if (isClosing.compareAndSet(false, true)) {
-      Children.kill(child);
+  public synchronized void close() {
+    if (closed.getCount() > 0) {
       closed.countDown();
+      shell.close();
+      handover.close();
     }
   }
 }

@@ -32,10 +32,14 @@ public record Server(long pid, String namespace) {
    * @throws IOException also where the mount ends with its process
    */
   public static Server of(Path mount) throws IOException {
-    ByteBuffer text = ByteBuffer.allocate(128);
-    Files.getFileAttributeView(mount, UserDefinedFileAttributeView.class).read(ATTRIBUTE, text);
-    String[] words = StandardCharsets.UTF_8.decode(text.flip()).toString().split(" ", 2);
+    String[] words = attribute(mount, ATTRIBUTE).split(" ", 2);
     return new Server(Long.parseLong(words[0]), words[1]);
+  }
+
+  static String attribute(Path mount, String name) throws IOException {
+    ByteBuffer text = ByteBuffer.allocate(1 << 16);
+    Files.getFileAttributeView(mount, UserDefinedFileAttributeView.class).read(name, text);
+    return StandardCharsets.UTF_8.decode(text.flip()).toString();
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.troupe.fuse.libc;
 
+import java.util.Map;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
@@ -20,6 +21,7 @@ public final class Children {
   private static final int MFD_CLOEXEC = 1;
   private static final int CLONE_FILES = 0x400;
   private static final int SIGKILL = 9;
+  private static final int WNOHANG = 1;
 
   private static final Path OPEN = Path.of("/proc/self/fd");
 
@@ -64,10 +66,9 @@ public final class Children {
   /**
    * Starts one that reads from a pipe, and writes where this process does.
    *
-   * @param environment {@code NAME=value}
    * @param kept it has these under the same numbers, and no others
    */
-  public static Child start(List<String> command, List<String> environment, List<Integer> kept)
+  public static Child start(List<String> command, Map<String, String> environment, List<Integer> kept)
       throws IOException {
     try (Arena arena = Arena.ofConfined()) {
       CallState state = CallState.allocate(arena);
@@ -80,7 +81,7 @@ public final class Children {
             Helper.spawn(
                 arena,
                 command,
-                environment,
+environment.entrySet().stream().map(e -> e.getKey() + "=" + e.getValue()).toList(),
                 actions -> {
                   Helper.duplicate(actions, theirs, 0);
                   for (int fd = 3; fd < end; fd++) {
@@ -145,6 +146,16 @@ public final class Children {
       }
     }
     return true;
+  }
+
+  /** Reaps it if it has exited. After that, its process id must not be used. */
+  public static boolean reap(Child child) {
+    try (Arena arena = Arena.ofConfined()) {
+      CallState state = CallState.allocate(arena);
+      return (int) Helper.WAITPID.invokeExact(state.memory(), child.pid(), MemorySegment.NULL, WNOHANG) != 0;
+    } catch (Throwable t) {
+      throw Symbols.unexpected(t);
+    }
   }
 
   /** Ends it, and waits for that. */

@@ -27,12 +27,10 @@ public final class Daemon {
    * @throws IOException if this process leads a process group, or the logger cannot be started
    */
   public static void detach(List<String> logger) throws IOException {
-    List<String> environment =
-        System.getenv().entrySet().stream().map(e -> e.getKey() + "=" + e.getValue()).toList();
     try (Arena arena = Arena.ofConfined()) {
       CallState state = CallState.allocate(arena);
       Helper.check("setsid", (int) SETSID.invokeExact(state.memory()), state);
-      int log = Children.start(logger, environment, List.of()).input();
+      int log = Children.start(logger, System.getenv(), List.of()).input();
       try {
         Helper.check("dup2", (int) DUP2.invokeExact(state.memory(), log, STDOUT), state);
         Helper.check("dup2", (int) DUP2.invokeExact(state.memory(), log, STDERR), state);

@@ -1,5 +1,7 @@
 package io.troupe.fuse.ops;
 
+import io.troupe.actors.fs.Name;
+import io.troupe.fuse.estate.RemountRequests;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.locks.Lock;
@@ -35,6 +37,7 @@ final class Bequest {
 
   private final InodeFileSystem fs;
   private volatile Optional<Kept> kept = Optional.empty();
+  private volatile Optional<RemountRequests> remounts = Optional.empty();
 
   /** Handles of the process before, by the request that it may not have answered any more. */
   private final Map<Long, Succession.Inherited> byRequest = new ConcurrentHashMap<>();
@@ -165,8 +168,14 @@ final class Bequest {
     return fs.locks().unlock(inode, owner, start, end);
   }
 
-  /** What {@link XattrNames#SERVER} says; empty where the mount would end with this process. */
-  Optional<String> server() {
-    return kept.map(k -> Server.ofThisProcess().toString());
+  void acceptRemounts(RemountRequests requests) {
+    remounts = Optional.of(requests);
+  }
+
+  /** {@link XattrNames#SERVER} or a remount's state; empty if the mount ends with this process. */
+  Optional<String> attribute(Name name, int uid) {
+    return kept.flatMap(k -> XattrNames.isRemount(name)
+        ? remounts.map(r -> r.answer(XattrNames.remountRequest(name), uid))
+        : Optional.of(Server.ofThisProcess().toString()));
   }
 }

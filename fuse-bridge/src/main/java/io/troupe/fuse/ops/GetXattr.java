@@ -26,10 +26,10 @@ final class GetXattr implements Operation {
       r.answer(
           session.fs().describe(r.nodeId()),
           (request, text) -> Replies.xattr(request, text.getBytes(StandardCharsets.UTF_8), room));
-    } else if (name.equals(XattrNames.SERVER)) {
+    } else if (name.equals(XattrNames.SERVER) || XattrNames.isRemount(name)) {
       session
           .bequest()
-          .server()
+          .attribute(name, r.uid())
           .ifPresentOrElse(
               text -> Replies.xattr(r, text.getBytes(StandardCharsets.UTF_8), room),
               () -> r.fail(Errno.ENODATA));

@@ -1,5 +1,6 @@
 package io.troupe.fuse.ops;
 
+import io.troupe.fuse.estate.RemountRequests;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -166,6 +167,10 @@ public final class Operations implements Handler {
         .values()
         .forEach(session.fs()::getAttributes);
     return session.notifier().resend();
+  }
+
+  public void acceptRemounts(RemountRequests requests) {
+    session.bequest().acceptRemounts(requests);
   }
 
   /** True once INIT has been answered. */

@@ -1,5 +1,7 @@
 package io.troupe.fuse.ops;
 
+import io.troupe.fuse.estate.RemountRequests;
+import java.nio.charset.StandardCharsets;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.fs.Name;
@@ -20,6 +22,7 @@ final class XattrNames {
   /** See {@link Server}. */
   static final Name SERVER = Name.of("user." + Server.ATTRIBUTE);
 
+  private static final String REMOUNT = "user." + RemountRequests.ATTRIBUTE;
   private static final String TRUSTED = "trusted.";
   private static final List<String> NAMESPACES = List.of("user.", TRUSTED, "security.");
   private static final List<Name> ACLS =
@@ -49,6 +52,15 @@ final class XattrNames {
     throw new FsException(Errno.EOPNOTSUPP, "");
   }
 
+  /** See {@link RemountRequests}. */
+  static boolean isRemount(Name name) {
+    return name.length() > REMOUNT.length() && isIn(name, REMOUNT);
+  }
+
+  static String remountRequest(Name name) {
+    return new String(name.bytes(), StandardCharsets.UTF_8).substring(REMOUNT.length());
+  }
+
   /** Trusted attributes are root's, and others do not see their names. */
   static boolean isShownTo(int uid, Name name) {
     return uid == 0 || !isIn(name, TRUSTED);
@@ -61,7 +73,7 @@ final class XattrNames {
    */
   static Name readForChange(Request r, int offset) {
     Name name = read(r, offset);
-    if (name.equals(INFO) || name.equals(SERVER)) {
+    if (name.equals(INFO) || name.equals(SERVER) || isRemount(name)) {
       throw new FsException(Errno.EPERM, "");
     }
     return name;

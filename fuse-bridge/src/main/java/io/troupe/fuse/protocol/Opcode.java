@@ -61,4 +61,9 @@ public final class Opcode {
       default -> false;
     };
   }
+
+  /** Whether the kernel expects no reply. */
+  public static boolean hasNoReply(int opcode) {
+    return opcode == FORGET || opcode == BATCH_FORGET || opcode == INTERRUPT;
+  }
 }

@@ -86,6 +86,7 @@ public final class Request {
   private Runnable whenReplied = Request::nothing;
   private boolean replied;
   private boolean handedOver;
+  private boolean isResident;
 
   Request(RequestPool pool, MemorySegment memory) {
     this.pool = pool;
@@ -325,6 +326,12 @@ public final class Request {
   /** Waits for a request; false at the end of the channel. */
   boolean receive(Channel from) throws IOException {
     channel = from;
+    if (!isResident) {
+      // A reader that is being killed can still dequeue a request, but cannot take a page fault.
+      // The kernel would fail that request with EIO, instead of keeping it for the next process.
+      memory.fill((byte) 0);
+      isResident = true;
+    }
     int n = from.receive(memory.address() + START, MEMORY_BYTES - START, state);
     if (n == Channel.END) {
       return false;

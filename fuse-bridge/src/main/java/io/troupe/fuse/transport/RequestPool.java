@@ -39,9 +39,14 @@ public final class RequestPool implements AutoCloseable {
   }
 
   /** Waits until all are back; false if that takes longer. */
-  public synchronized boolean awaitAll(Duration limit) throws InterruptedException {
+  public boolean awaitAll(Duration limit) throws InterruptedException {
+    return awaitAllBut(0, limit);
+  }
+
+  /** The same, except for that many: each running reader holds one. */
+  public synchronized boolean awaitAllBut(int taken, Duration limit) throws InterruptedException {
     long deadline = System.nanoTime() + limit.toNanos();
-    while (count < free.length) {
+    while (count + taken < free.length) {
       long left = deadline - System.nanoTime();
       if (left <= 0) {
         return false;

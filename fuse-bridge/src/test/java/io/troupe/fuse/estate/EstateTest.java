@@ -1,5 +1,10 @@
 package io.troupe.fuse.estate;
 
+import io.troupe.actors.fs.Attributes;
+import java.util.List;
+import io.troupe.actors.id.OsdId;
+import java.util.UUID;
+import io.troupe.gateway.succession.UnsyncedLog;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.troupe.actors.fs.FileTime;
@@ -35,6 +40,27 @@ final class EstateTest {
 
     assertThat(next().mount()).isEqualTo(MOUNT);
     assertThat(next().identity()).isEqualTo(new Succession.Identity(-3, "session-x"));
+  }
+
+  @Test
+  void hasUnsyncedWrites() {
+    OsdId osd = new OsdId(new UUID(-1, 2));
+    List<UnsyncedLog.Entry> entries = List.of(new UnsyncedLog.Acknowledged(5, osd, -7), new UnsyncedLog.Syncing(6, osd, 8), new UnsyncedLog.Lost(9));
+    entries.forEach(first.unsynced()::add);
+    first.unsynced().remove(first.unsynced().add(new UnsyncedLog.Lost(10)));
+
+    assertThat(next().unsynced().entries().values()).containsExactlyInAnyOrderElementsOf(entries);
+  }
+
+  @Test
+  void hasRemovedInodesUntilTheKernelForgetsThem() {
+    Attributes fifo = new Attributes(5, 010644, 0, -2, -3, 4, 0, 0, new FileTime(1, 2), new FileTime(3, 4), new FileTime(5, 6), Optional.empty());
+    first.removals().put(fifo.withMode(010600));
+    first.removals().put(fifo);
+
+    assertThat(next().removals().all()).containsExactly(fifo);
+    first.removals().remove(5);
+    assertThat(next().removals().all()).isEmpty();
   }
 
   @Test

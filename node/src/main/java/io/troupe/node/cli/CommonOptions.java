@@ -53,17 +53,27 @@ final class CommonOptions {
       description = "write debug logs to standard error")
   boolean verbose;
 
+  /** Loads that file in place of all options that give settings. */
+  Config loadOnly(Path settings) {
+    setLogLevel();
+    return Configuration.load(Optional.of(settings), Map.of(), ConfigFactory.empty());
+  }
+
   Config load(Config decided) {
-    if (verbose) {
-      level("io.troupe", Level.DEBUG);
-      level(org.slf4j.Logger.ROOT_LOGGER_NAME, Level.INFO);
-    }
+    setLogLevel();
     Config withKey =
         key == null
             ? decided
             : ConfigFactory.parseMap(Map.of(KeyFile.KEY, key.toString()), "the command line")
                 .withFallback(decided);
     return Configuration.load(Optional.ofNullable(file), keys, withKey);
+  }
+
+  private void setLogLevel() {
+    if (verbose) {
+      level("io.troupe", Level.DEBUG);
+      level(org.slf4j.Logger.ROOT_LOGGER_NAME, Level.INFO);
+    }
   }
 
   private static void level(String logger, Level level) {

@@ -1,5 +1,12 @@
 package io.troupe.node.cli;
 
+import java.util.ArrayList;
+import io.troupe.fuse.estate.Attempt;
+import java.time.Duration;
+import io.troupe.fuse.estate.MountSubtree;
+import io.troupe.fuse.Outage;
+import io.troupe.fuse.estate.Standby;
+import io.troupe.fuse.estate.Successor;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.errors.Errno;
@@ -38,6 +45,7 @@ import picocli.CommandLine.Spec;
     mixinStandardHelpOptions = true)
 final class MountCommand implements Callable<Integer> {
   private static final long STOP_SECONDS = 40;
+  private static final Duration RECONNECT_PAUSE = Duration.ofSeconds(1);
 
   @ParentCommand private @Nullable TroupeCommand parent;
   @Spec private @Nullable CommandSpec spec;
@@ -56,47 +64,134 @@ final class MountCommand implements Callable<Integer> {
       description = "return when the mount is usable; a background process serves it")
   private boolean background;
 
+  private final Optional<Attempt> attempt = Attempt.ofThisProcess();
+  private final CountDownLatch closed = new CountDownLatch(1);
+
   @Override
   public Integer call() throws IOException, InterruptedException {
-    Optional<Inheritance> left = Inheritance.ofThisProcess();
-    // A process that takes over a background mount is detached already.
-    if (left.isPresent()) {
-      return serve(left, Optional.empty());
+    try {
+      if (LegacyRemount.isTrial()) {
+        return trial();
+      }
+      Optional<Standby> standby = Standby.ofThisProcess();
+      if (standby.isPresent()) {
+        return remount(standby.get());
+      }
+      Optional<Inheritance> left = Inheritance.ofThisProcess();
+      return left.isPresent() ? recover(left.get()) : mountFirst();
+    } finally {
+      closed.countDown();
     }
-    if (BackgroundMount.isChild()) {
-      return serve(left, Optional.of(BackgroundMount.ofChild()));
-    }
-    if (background) {
-      // Without the flag, a release that does not know it can take over after a rollback.
-      return BackgroundMount.start(
-          successor().stream().filter(argument -> !argument.equals("--background")).toList());
-    }
-    return serve(left, Optional.empty());
   }
 
-  private int serve(Optional<Inheritance> left, Optional<BackgroundMount> daemon)
-      throws IOException, InterruptedException {
-    Config config = TroupeCommand.of(parent).load(ConfigFactory.empty());
-    Part.MOUNT.check(config);
-    if (left.isPresent() && !left.get().isMounted()) {
+  private int mountFirst() throws IOException, InterruptedException {
+    if (background && !BackgroundMount.isChild()) {
+      // Without the flag, a release that does not know it can take over after a rollback.
+      return BackgroundMount.start(
+          command().stream().filter(argument -> !argument.equals("--background")).toList());
+    }
+    Optional<BackgroundMount> daemon =
+        BackgroundMount.isChild() ? Optional.of(BackgroundMount.ofChild()) : Optional.empty();
+    Config config = loadSettings();
+    FuseMount.check(directory);
+    try (Outside troupe = Outside.connect(cluster, config)) {
+      VolumeFileSystem fs = open(troupe, config);
+      return serve(mount(fs, config, directory.toRealPath(), daemon), true, daemon);
+    }
+  }
+
+  /** Checks the settings and the connection, without mounting. */
+  private int trial() throws InterruptedException {
+    try (Outside troupe = Outside.connect(cluster, loadSettings())) {
+      var unused = troupe.await(troupe.client().openFileSystem(volume, consistency.value()));
       return 0;
     }
-    Optional<Inheritance> kept = left.filter(l -> !l.channels().isEmpty());
-    if (kept.isEmpty()) {
-      left.ifPresent(
-          l ->
-              System.err.printf(
+  }
+
+  /** Does everything that can fail while the old process still serves, and then takes over. */
+  private int remount(Standby standby) throws IOException, InterruptedException {
+    TakeOverPhases phases = new TakeOverPhases(Optional.empty());
+    try {
+      Path mountPoint = standby.mountPoint();
+      Config config = loadSettings();
+      Optional<String> obstacle = MountRecovery.obstacle(new MountSubtree(mountPoint), command(), config);
+      if (obstacle.isPresent()) {
+        throw new CommandFailure(obstacle.get());
+      }
+      phases.finished("start");
+      try (Outside troupe = Outside.connect(cluster, config)) {
+        phases.finished("connect");
+        VolumeFileSystem fs = open(troupe, config);
+        var unused = troupe.await(fs.getAttributes(fs.root())).orThrow();
+        Successor successor = successor(mountPoint, config);
+        phases.finished("open");
+        if (!standby.awaitTurn()) {
+          return 0;
+        }
+        phases.finished("handover");
+        FuseMount mount = FuseMount.takeOver(fs, Inheritance.ofThisProcess().orElseThrow(), settings(config), successor);
+        phases.finished("recover");
+        return serve(mount, false, Optional.empty());
+      }
+    } catch (IOException | RuntimeException e) {
+      standby.reportFailure(Explanation.of(e).orElseGet(() -> Explanation.line(e.toString())));
+      throw e;
+    }
+  }
+
+  /** Takes over after a crash. The supervisor repeats this if it fails. */
+  private int recover(Inheritance left) throws IOException, InterruptedException {
+    TakeOverPhases phases = new TakeOverPhases(attempt);
+    if (!left.isMounted()) {
+      return 0;
+    }
+    Path mountPoint = left.estate().mount().directory();
+    Config config = loadSettings();
+    phases.finished("start");
+    try (Outside troupe = reconnect(config, left)) {
+      phases.finished("connect");
+      VolumeFileSystem fs = open(troupe, config);
+      phases.finished("open");
+      FuseMount mount;
+      if (left.channels().isEmpty()) {
+        System.err.printf(
                   "troupe: the process that served the mount on %s has died. Linux before 6.9"
                       + " cannot hand over a mount, so the volume is mounted again and programs must"
                       + " reopen their files%n",
-                  directory));
-      if (left.isEmpty()) { // else what is left stays until there is something in its place
-        FuseMount.check(directory);
+                  directory);
+        mount = mount(fs, config, mountPoint, Optional.empty());
+      } else {
+        mount = FuseMount.takeOver(fs, left, settings(config), successor(mountPoint, config));
       }
+      phases.finished("recover");
+      return serve(mount, false, Optional.empty());
+    } catch (FsException | CommandFailure e) {
+      // The cluster can return and a key can be renewed, but a removed volume is gone.
+      if (attempt.isEmpty() || (e instanceof FsException f && f.errno() == Errno.ENOENT)) {
+        throw e;
+      }
+      System.err.printf("troupe: cannot take over %s yet: %s%n", mountPoint, Explanation.of(e).orElse(""));
+      GatewaySettings gateway = GatewaySettings.of(config.getConfig("troupe.gateway"));
+      if (!gateway.isHard() && !left.channels().isEmpty() && attempt.get().sinceCrash().compareTo(gateway.metadataTimeout()) > 0) {
+        Outage.failWaitingCalls(left);
+      }
+      return Attempt.TEMPORARY_FAILURE;
     }
-    CountDownLatch end = new CountDownLatch(1);
-    CountDownLatch closed = new CountDownLatch(1);
-    try (Outside troupe = connect(config, left.isPresent())) {
+  }
+
+  private Config loadSettings() {
+    return MountRecovery.load(TroupeCommand.of(parent), attempt);
+  }
+
+  private FuseSettings settings(Config config) {
+    return FuseSettings.parse(config.getConfig("troupe.fuse"), volume);
+  }
+
+  private Successor successor(Path mountPoint, Config config) throws IOException {
+    return MountRecovery.save(new MountSubtree(mountPoint), command(), config, Optional.ofNullable(TroupeCommand.of(parent).file), cluster.node);
+  }
+
+  private VolumeFileSystem open(Outside troupe, Config config) throws InterruptedException {
       VolumeFileSystem fs =
           troupe.await(troupe.client().openFileSystem(volume, consistency.value()));
       Path backlogs = Path.of(config.getString("troupe.stream.directory"));
@@ -105,11 +200,13 @@ final class MountCommand implements Callable<Integer> {
       fs.keepWritesIn(
           troupe.client().journals(fs.volume(), backlogs),
           config.getBoolean("troupe.fuse.write-back"));
-      FuseSettings settings = FuseSettings.parse(config.getConfig("troupe.fuse"), volume);
-      try (FuseMount mount =
-          kept.isPresent()
-              ? FuseMount.takeOver(fs, kept.get(), settings, successor())
-              : mount(fs, settings, config, daemon)) {
+    return fs;
+  }
+
+  /** Returns when the volume is unmounted. */
+  private int serve(FuseMount mount, boolean isFirst, Optional<BackgroundMount> daemon) throws IOException, InterruptedException {
+    CountDownLatch end = new CountDownLatch(1);
+    try (mount) {
         var unused = mount.onUnmounted().thenRun(end::countDown);
         Runtime.getRuntime()
             .addShutdownHook(Thread.ofPlatform().unstarted(() -> stop(end, closed)));
@@ -118,34 +215,32 @@ final class MountCommand implements Callable<Integer> {
                 "Volume %s is mounted on %s%nStop with%s: kill %d%n",
                 volume,
                 mount.directory(),
-                left.isPresent() || daemon.isPresent() ? "" : " Ctrl-C, or",
+                !isFirst || daemon.isPresent() ? "" : " Ctrl-C, or",
                 ProcessHandle.current().pid());
         System.out.print(mounted);
         if (daemon.isPresent()) {
           daemon.get().reportReady(mounted);
-        } else if (left.isEmpty()) {
+        } else if (isFirst) {
           Systemd.ofThisProcess().notifyReady("Mounted");
         }
         end.await();
       }
-    } finally {
-      closed.countDown();
-    }
     return 0;
   }
 
   private FuseMount mount(
-      VolumeFileSystem fs, FuseSettings settings, Config config, Optional<BackgroundMount> daemon)
+      VolumeFileSystem fs, Config config, Path mountPoint, Optional<BackgroundMount> daemon)
       throws IOException {
     MountOption.tellWhatIsHidden(directory);
     boolean takeOver =
         config.getBoolean("troupe.fuse.take-over")
             && (daemon.isPresent() || !Systemd.ofThisProcess().preventsTakeOver());
-    return FuseMount.mount(
-        fs,
-        directory,
-        settings,
-        takeOver ? Optional.of(successor()) : Optional.empty(),
+    Optional<String> obstacle = MountRecovery.obstacle(new MountSubtree(mountPoint), command(), config);
+    if (takeOver && obstacle.isPresent()) {
+      System.err.println("troupe: this mount will end with its process: " + obstacle.get());
+    }
+    return FuseMount.mount(fs, directory, settings(config),
+        takeOver && obstacle.isEmpty() ? Optional.of(successor(mountPoint, config)) : Optional.empty(),
         () -> {
           if (daemon.isPresent()) {
             daemon.get().detach();
@@ -153,31 +248,31 @@ final class MountCommand implements Callable<Integer> {
         });
   }
 
-  /**
-   * A hard mount that is in use waits for its cluster; for another the keeper tries for a minute.
-   */
-  private Outside connect(Config config, boolean isInUse) {
-    boolean waits = isInUse && GatewaySettings.of(config.getConfig("troupe.gateway")).isHard();
+  /** The supervisor of an earlier version gives up after six attempts, so this process retries. */
+  private Outside reconnect(Config config, Inheritance left) throws IOException, InterruptedException {
     while (true) {
       try {
         return Outside.connect(cluster, config);
       } catch (FsException e) {
-        if (!waits || e.errno() != Errno.EIO) {
+        if (attempt.isPresent() || e.errno() != Errno.EIO || !left.isMounted()) {
           throw e;
         }
+        System.err.printf("troupe: cannot take over %s yet: %s%n", directory, e.detail());
+        Thread.sleep(RECONNECT_PAUSE);
       }
     }
   }
 
   /** The same words, to the version that is installed then. */
-  private List<String> successor() throws IOException {
+  private List<String> command() throws IOException {
     String launcher = System.getenv("TROUPE_LAUNCHER");
     if (launcher == null) {
-      return List.of(
-          Files.readString(Path.of("/proc/self/cmdline")).replaceFirst("\0$", "").split("\0", -1));
+      List<String> own = new ArrayList<>(ProcessInfo.of(ProcessHandle.current()).commandLine());
+      own.set(0, Path.of(System.getProperty("java.home"), "bin", "java").toString());
+      return own;
     }
     List<String> words =
-        Objects.requireNonNull(spec).root().commandLine().getParseResult().originalArgs();
+        Objects.requireNonNull(spec).root().commandLine().getParseResult().expandedArgs();
     return Stream.concat(Stream.of(launcher), words.stream()).toList();
   }
 

@@ -1,5 +1,7 @@
 package io.troupe.node.cli;
 
+import java.util.Map;
+import io.troupe.fuse.estate.RemountRequests;
 import io.troupe.fuse.estate.Server;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -7,9 +9,10 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code troupe remount DIR}: the way of a crash, which is the one that is tried most. */
+/** {@code troupe remount DIR}: replaces the process of a mount by one that is already connected. */
 @Command(
     name = "remount",
     description =
@@ -18,10 +21,11 @@ import picocli.CommandLine.Parameters;
             + " see a short pause.",
     mixinStandardHelpOptions = true)
 final class RemountCommand implements Callable<Integer> {
-  private static final Duration LIMIT = Duration.ofSeconds(10);
-
   @Parameters(paramLabel = "DIR", description = "mount point")
   private Path directory = Path.of("");
+
+  @Option(names = "--json", description = "print JSON")
+  private boolean json;
 
   @Override
   public Integer call() throws IOException, InterruptedException {
@@ -34,26 +38,21 @@ final class RemountCommand implements Callable<Integer> {
             mount,
             "cannot be taken over (this needs troupe mount of release 0.2 or later, and Linux"
                 + " 6.9 or later)");
-    Optional<ProcessHandle> process =
-        ProcessHandle.of(before.pid())
-            .filter(p -> before.namespace().equals(Server.ofThisProcess().namespace()));
-    if (process.isEmpty() || !process.get().destroyForcibly()) {
-      throw new CommandFailure(
-          ("cannot stop process %d, which serves %s; run this command as the same user and"
-                  + " in the same container")
-              .formatted(before.pid(), directory));
+    Optional<String> failure;
+    try {
+      failure = RemountRequests.areSupportedBy(mount) ? RemountRequests.send(mount, before) : LegacyRemount.run(mount, before);
+    } catch (IOException e) {
+      failure = Optional.of(Explanation.of(e).orElse(e.toString()) + "; see the mount's log");
     }
-    long end = System.nanoTime() + LIMIT.toNanos();
-    Server now = before;
-    while (now.equals(before) && System.nanoTime() - end < 0) {
-      Thread.sleep(50);
-      now = server(mount, "was not taken over (see its log)");
+    if (failure.isPresent()) {
+      throw new CommandFailure("cannot remount " + directory + ": " + failure.get());
     }
-    if (now.equals(before)) {
-      throw new CommandFailure(
-          "process " + before.pid() + " has not exited and still serves " + directory);
+    Server now = server(mount, "was not taken over (see its log)");
+    if (json) {
+      System.out.println(Json.of(Map.of("pid", now.pid())));
+    } else {
+      System.out.printf("Process %d serves %s now%n", now.pid(), directory);
     }
-    System.out.printf("Process %d serves %s now%n", now.pid(), directory);
     return 0;
   }
 

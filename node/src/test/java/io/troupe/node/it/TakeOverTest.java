@@ -71,10 +71,14 @@ final class TakeOverTest {
     volume = Optional.of(shared);
     outside = dir;
     other = shared.first();
-    mount = shared.mount("home");
+    mount = shared.mount("home", "--config", configure("").toString());
     assumeTrue(
         Shell.attempt(mount, "getfattr -n user." + Server.ATTRIBUTE + " .").status() == 0,
         "needs Linux 6.9");
+  }
+
+  private Path configure(String text) throws IOException {
+    return Files.writeString(outside.resolve("mount.conf"), text);
   }
 
   @AfterAll
@@ -152,6 +156,42 @@ final class TakeOverTest {
     assertThat(TroupeCommand.run("remount", other.toString())).as("that of a node").isOne();
   }
 
+  @Test
+  void aTypingErrorInTheConfigurationEndsNoMount() throws IOException {
+    Server before = Server.of(mount);
+    configure("troupe.fuse.request = 32");
+    try (TroupeProcess remount = TroupeProcess.start("troupe: ", List.of("remount", mount.toString()))) {
+      assertThat(remount.readyLine()).contains("cannot remount", "troupe.fuse.request");
+      assertThat(Server.of(mount)).isEqualTo(before);
+
+      kill();
+    } finally {
+      configure("");
+    }
+  }
+
+  @Test
+  void removedDirectoriesAndFifosStayOpen() throws IOException {
+    String script = """
+        mkdir %1$s/gone; mkfifo %1$s/fifo; exec 3<%1$s/gone 4<>%1$s/fifo; rm -r %1$s/gone %1$s/fifo
+        kill -9 %2$d
+        LC_ALL=C stat --cached=never -Lc '%%F %%h' /dev/fd/3 /dev/fd/4
+        """.formatted(mount, Server.of(mount).pid());
+
+    assertThat(Shell.run(outside, script)).isEqualTo("directory 0\nfifo 0\n");
+  }
+
+  @Test
+  void aKilledSupervisorIsReplaced() throws IOException {
+    ProcessHandle server = ProcessHandle.of(Server.of(mount).pid()).orElseThrow();
+    ProcessHandle keeper = server.children().findAny().orElseThrow();
+
+    keeper.destroyForcibly();
+
+    Eventually.holds("another supervisor runs", LIMIT, () -> server.children().anyMatch(c -> !c.equals(keeper)));
+    kill();
+  }
+
   private int rounds(String work) throws IOException {
     Path count = outside.resolve(work + ".rounds");
     return Files.exists(count) ? (int) Files.size(count) : 0;
@@ -191,6 +231,8 @@ final class TakeOverTest {
         allGetOn(programs);
         pauses.add(kill());
       }
+      allGetOn(programs);
+      assertThat(TroupeCommand.run("remount", mount.toString())).isZero();
       allGetOn(programs);
       Files.createFile(outside.resolve("stop"));
       programs.forEach(

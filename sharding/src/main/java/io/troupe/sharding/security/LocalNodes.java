@@ -47,6 +47,11 @@ public final class LocalNodes {
     return PointerPlaces.own(config).resolve(name(hostPort));
   }
 
+  /** The directories in which a client looks for such files. */
+  public static List<Path> places(Config config) {
+    return PointerPlaces.all(config, true);
+  }
+
   private static String name(String hostPort) {
     return hostPort.replaceAll("[^A-Za-z0-9.-]", "_") + SUFFIX;
   }

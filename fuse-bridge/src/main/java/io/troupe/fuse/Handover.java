@@ -1,0 +1,97 @@
+package io.troupe.fuse;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import io.troupe.actors.errors.Done;
+import java.time.Duration;
+import java.util.concurrent.ExecutionException;
+import java.io.IOException;
+import io.troupe.gateway.fs.InodeFileSystem;
+import io.troupe.fuse.estate.Keeper;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import io.troupe.fuse.mount.MountException;
+import java.util.Objects;
+import io.troupe.fuse.transport.RequestGate;
+import io.troupe.fuse.transport.RequestPool;
+import io.troupe.actors.errors.Result;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/**
+ * The old process's part of a remount. When the new process is connected, this one stops serving,
+ * flushes, returns its delegations and exits. The new process then continues as after a crash.
+ *
+ * @param cacheValidity for how long the kernel may use a name or attributes without asking
+ */
+record Handover(InodeFileSystem fs, RequestGate gate, RequestPool pool, int readers, Duration cacheValidity) {
+  private static final Logger LOG = LoggerFactory.getLogger(Handover.class);
+
+  private static final Duration FLUSH_LIMIT = Duration.ofSeconds(30);
+
+  /** For the steps that the new process can complete instead. */
+  private static final Duration OPTIONAL_STEP_LIMIT = Duration.ofSeconds(2);
+
+  /** Completes only if the remount fails, with the cause. */
+  CompletableFuture<String> start(CompletableFuture<Keeper> keeper, String request) {
+    return keeper
+        .thenApplyAsync(k -> run(k, request), Thread.ofPlatform().daemon().name("fuse-remount")::start)
+        .exceptionally(Throwable::toString)
+        .whenComplete((cause, none) -> LOG.warn("event=remount-failed cause=\"{}\"", cause));
+  }
+
+  private String run(Keeper keeper, String request) {
+    try {
+      keeper.handOver(request, this::quiesce);
+    } catch (IOException | InterruptedException | RuntimeException e) {
+      gate.open();
+      return Objects.requireNonNullElse(e.getMessage(), e.toString());
+    }
+    try {
+      returnDelegations();
+    } catch (IOException | InterruptedException e) {
+      LOG.warn("event=delegations-not-returned cause=\"{}\"", e.getMessage());
+    } finally {
+      LOG.info("event=handed-over");
+      Runtime.getRuntime().halt(0); // the shutdown hooks would unmount, and close the open files
+    }
+    throw new AssertionError("halt has returned");
+  }
+
+  private void quiesce() throws IOException, InterruptedException {
+    flush(FLUSH_LIMIT); // most of it, while programs still run
+    gate.close();
+    boolean unused = pool.awaitAllBut(readers, OPTIONAL_STEP_LIMIT);
+    long pausedAt = System.nanoTime();
+    flush(FLUSH_LIMIT);
+    // Without delegations, nothing would invalidate what the kernel has cached.
+    Thread.sleep(cacheValidity.minusNanos(System.nanoTime() - pausedAt));
+  }
+
+  /** A request that is still running may rely on them; the new process ends them in that case. */
+  private void returnDelegations() throws IOException, InterruptedException {
+    if (pool.awaitAllBut(readers, Duration.ZERO)) {
+      flush(OPTIONAL_STEP_LIMIT); // a slow request may have finished since the last one
+      await(fs.delegations().end().thenApply(none -> Result.ok(Done.DONE)), OPTIONAL_STEP_LIMIT);
+    }
+  }
+
+  private void flush(Duration limit) throws IOException, InterruptedException {
+    await(fs.succession().orElseThrow().flushBuffers(), limit);
+  }
+
+  private static void await(CompletionStage<Result<Done>> step, Duration limit) throws IOException, InterruptedException {
+    String cause;
+    try {
+      if (!(step.toCompletableFuture().get(limit.toMillis(), TimeUnit.MILLISECONDS) instanceof Result.Failed<Done> failed)) {
+        return;
+      }
+      cause = failed.errno() + " " + failed.detail();
+    } catch (ExecutionException e) {
+      cause = String.valueOf(e.getCause());
+    } catch (TimeoutException e) {
+      cause = "no answer within " + limit.toSeconds() + " s";
+    }
+    throw new MountException("its changes cannot be flushed (" + cause + "); check troupe status, and try again");
+  }
+}

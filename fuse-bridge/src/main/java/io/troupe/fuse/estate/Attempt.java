@@ -1,0 +1,38 @@
+package io.troupe.fuse.estate;
+
+import java.time.Duration;
+import java.nio.file.Files;
+import java.io.IOException;
+import java.util.Optional;
+import java.nio.file.Path;
+
+/**
+ * One attempt of a {@link Keeper} to restart a mount's process.
+ *
+ * @param number starts at 1
+ * @param crashUptime the machine's uptime when the mount's process died
+ */
+public record Attempt(int number, Duration crashUptime) {
+  /** The exit status after which the supervisor retries indefinitely: EX_TEMPFAIL. */
+  public static final int TEMPORARY_FAILURE = 75;
+
+  /** The supervisor's process id, the number and the uptime. */
+  static final String VARIABLE = "TROUPE_ATTEMPT";
+
+  /** Empty unless a supervisor has started this process, or if it is of an earlier version. */
+  public static Optional<Attempt> ofThisProcess() {
+    return Optional.ofNullable(System.getenv(VARIABLE))
+        .map(text -> text.split(" ", -1))
+        // An earlier version passes on the variables that it does not know.
+        .filter(words -> words[0].equals(System.getenv(Keeper.VARIABLE)))
+        .map(words -> new Attempt(Integer.parseInt(words[1]), seconds(words[2])));
+  }
+
+  public Duration sinceCrash() throws IOException {
+    return seconds(Files.readString(Path.of("/proc/uptime")).split(" ", 2)[0]).minus(crashUptime);
+  }
+
+  private static Duration seconds(String decimal) {
+    return Duration.ofMillis(Math.round(Double.parseDouble(decimal) * 1000));
+  }
+}

@@ -1,0 +1,80 @@
+package io.troupe.fuse.estate;
+
+import java.util.concurrent.CompletableFuture;
+import java.time.Duration;
+import java.util.function.Function;
+import java.io.IOException;
+import java.util.Optional;
+import java.nio.file.Path;
+import java.util.UUID;
+
+/**
+ * Both sides of the request to replace a mount's process. The requester polls the extended attribute
+ * {@code user.troupe.remount.PID-NONCE}; the first read starts the remount. Unlike a write, a read
+ * also reaches a read-only mount. Thread-safe.
+ */
+public final class RemountRequests {
+  /** The prefix of the attribute, without {@code user.}. */
+  public static final String ATTRIBUTE = "troupe.remount.";
+
+  // Any other answer is an error message.
+  private static final String PENDING = "pending";
+  private static final String DONE = "done";
+
+  private static final Duration POLL = Duration.ofMillis(50);
+
+  private final int owner;
+  private final Function<String, CompletableFuture<String>> remount;
+  private String current = Standby.ofThisProcess().map(Standby::request).orElse("");
+  private CompletableFuture<String> outcome = CompletableFuture.completedFuture(DONE);
+
+  /**
+   * Creates the mount's side.
+   *
+   * @param owner the user who may remount, besides root
+   * @param remount starts a remount, which either ends this process or yields an error message
+   */
+  public RemountRequests(int owner, Function<String, CompletableFuture<String>> remount) {
+    this.owner = owner;
+    this.remount = remount;
+  }
+
+  /** The value of the attribute for that user. */
+  public synchronized String answer(String request, int uid) {
+    if (uid != 0 && uid != owner) {
+      return "permission denied; run this command as root or as the user who mounted the volume";
+    }
+    if (!request.equals(current)) {
+      if (!request.matches(ProcessHandle.current().pid() + "-[0-9a-f-]+")) {
+        return "its process was restarted meanwhile; see the mount's log, and try again";
+      }
+      if (!outcome.isDone()) {
+        return "another remount is in progress; try again when it has finished";
+      }
+      current = request;
+      outcome = remount.apply(request);
+    }
+    return outcome.getNow(PENDING);
+  }
+
+  /** False for the mount of an earlier version. */
+  public static boolean areSupportedBy(Path mount) {
+    try {
+      return !Server.attribute(mount, ATTRIBUTE + "probe").isEmpty();
+    } catch (IOException e) {
+      return false;
+    }
+  }
+
+  /** Has that server replaced, and returns the error message if that fails. The mount limits the wait. */
+  public static Optional<String> send(Path mount, Server server) throws IOException, InterruptedException {
+    String name = ATTRIBUTE + server.pid() + "-" + UUID.randomUUID();
+    while (true) {
+      String answer = Server.attribute(mount, name);
+      if (!answer.equals(PENDING)) {
+        return answer.equals(DONE) ? Optional.empty() : Optional.of(answer);
+      }
+      Thread.sleep(POLL);
+    }
+  }
+}

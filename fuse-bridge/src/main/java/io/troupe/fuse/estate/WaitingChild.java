@@ -1,0 +1,71 @@
+package io.troupe.fuse.estate;
+
+import java.util.concurrent.atomic.AtomicBoolean;
+import io.troupe.fuse.libc.Children;
+import java.util.concurrent.CountDownLatch;
+import io.troupe.fuse.libc.Descriptors;
+import java.io.IOException;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Semaphore;
+
+/** A child process whose standard input ends when this process dies. Thread-safe. */
+final class WaitingChild implements AutoCloseable {
+  private final Children.Child child;
+  private final CountDownLatch closed = new CountDownLatch(1);
+  private boolean hasExited;
+
+  WaitingChild(List<String> command, Map<String, String> environment, List<Integer> descriptors) throws IOException {
+    child = Children.start(command, environment, descriptors);
+    giveInputToThread();
+  }
+
+  /** The descriptors of a dead process stay open while one of its threads waits in the kernel. */
+  private void giveInputToThread() {
+    AtomicBoolean isAlone = new AtomicBoolean();
+    Semaphore tried = new Semaphore(0);
+    Thread.ofPlatform()
+        .daemon()
+        .name("fuse-keeper")
+        .start(
+            () -> {
+              try {
+                isAlone.set(Children.keepAlone(child.input()));
+              } catch (IOException e) {
+                isAlone.set(false); // it serves as well as one of the process, nearly always
+              } finally {
+                tried.release();
+              }
+              try {
+                closed.await();
+              } catch (InterruptedException e) {
+                Thread.currentThread().interrupt();
+              }
+              Descriptors.close(child.input());
+            });
+    tried.acquireUninterruptibly();
+    if (isAlone.get()) {
+      Descriptors.close(child.input());
+    }
+  }
+
+
+  int pid() {
+    return child.pid();
+  }
+
+  synchronized boolean isAlive() {
+    hasExited = hasExited || Children.reap(child);
+    return !hasExited;
+  }
+
+  /** Kills the child. */
+  @Override
+  public synchronized void close() {
+    if (isAlive()) {
+      Children.kill(child);
+      hasExited = true;
+    }
+    closed.countDown();
+  }
+}

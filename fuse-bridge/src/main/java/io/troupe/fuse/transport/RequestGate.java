@@ -1,0 +1,33 @@
+package io.troupe.fuse.transport;
+
+import java.util.concurrent.CompletableFuture;
+import io.troupe.fuse.protocol.Opcode;
+
+/**
+ * Holds requests back while it is closed. If the process exits meanwhile, the kernel resends them
+ * to the next one. One thread closes and opens it.
+ */
+public final class RequestGate implements Handler {
+  private final Handler handler;
+  private volatile CompletableFuture<Void> opened = CompletableFuture.completedFuture(null);
+
+  public RequestGate(Handler handler) {
+    this.handler = handler;
+  }
+
+  @Override
+  public void handle(Request request) {
+    if (!Opcode.hasNoReply(request.opcode())) { // only requests that await a reply are resent
+      opened.join();
+    }
+    handler.handle(request);
+  }
+
+  public void close() {
+    opened = new CompletableFuture<>();
+  }
+
+  public void open() {
+    opened.complete(null);
+  }
+}

@@ -1,0 +1,30 @@
+package io.troupe.fuse.estate;
+
+import java.nio.file.Files;
+import java.io.IOException;
+import java.util.Map;
+import java.nio.file.Path;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.Test;
+import static org.assertj.core.api.Assertions.assertThat;
+
+final class MountSubtreeTest {
+  @Test
+  void followsSymbolicLinksUpToTheMount(@TempDir Path dir) throws IOException {
+    MountSubtree mount = new MountSubtree(dir.toRealPath().resolve("m"));
+    Files.createSymbolicLink(dir.resolve("tools"), Path.of("m/tools"));
+    Files.createSymbolicLink(dir.resolve("loop"), Path.of("loop"));
+
+    assertThat(mount.contains(dir.resolve("tools/bin"))).isTrue();
+    assertThat(mount.contains(dir.resolve("m/../other"))).isTrue();
+    assertThat(mount.contains(dir.resolve("m2"))).isFalse();
+    assertThat(mount.contains(dir.resolve("loop/bin"))).isFalse();
+  }
+
+  @Test
+  void removesItsPathsFromTheEnvironment() {
+    Map<String, String> given = Map.of("PATH", "/vol/bin:/sbin", "HOME", "/vol/me", "PWD", "/vol", "LANG", "C");
+
+    assertThat(new MountSubtree(Path.of("/vol")).removeFrom(given)).isEqualTo(Map.of("PATH", "/sbin:/usr/bin:/bin", "LANG", "C"));
+  }
+}

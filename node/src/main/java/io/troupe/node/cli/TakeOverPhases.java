@@ -1,0 +1,33 @@
+package io.troupe.node.cli;
+
+import io.troupe.fuse.estate.Attempt;
+import java.time.Duration;
+import java.io.IOException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import java.lang.management.ManagementFactory;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+
+/** Logs how long each phase of a takeover took, and the total since the crash or the remount began. */
+final class TakeOverPhases {
+  private static final Logger LOG = LoggerFactory.getLogger(TakeOverPhases.class);
+
+  private final int attempt;
+  private final long beginNanos;
+  private long lastMillis;
+
+  TakeOverPhases(Optional<Attempt> attempt) throws IOException {
+    this.attempt = attempt.map(Attempt::number).orElse(1);
+    Duration uptime = Duration.ofMillis(ManagementFactory.getRuntimeMXBean().getUptime());
+    Duration total = attempt.isPresent() ? attempt.get().sinceCrash() : uptime;
+    this.beginNanos = System.nanoTime() - total.toNanos();
+    this.lastMillis = total.minus(uptime).toMillis();
+  }
+
+  void finished(String phase) {
+    long total = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNanos);
+      LOG.info("event=takeover attempt={} phase={} took={}ms total={}ms", attempt, phase, total - lastMillis, total);
+    lastMillis = total;
+  }
+}
