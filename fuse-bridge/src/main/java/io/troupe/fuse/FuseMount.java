@@ -1,10 +1,5 @@
 package io.troupe.fuse;
 
-import java.util.Collections;
-import java.nio.file.Files;
-import io.troupe.fuse.estate.RemountRequests;
-import io.troupe.fuse.transport.RequestGate;
-import io.troupe.fuse.estate.Successor;
 import io.troupe.actors.carry.CarryingThread;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
@@ -12,6 +7,8 @@ import io.troupe.actors.errors.Result;
 import io.troupe.fuse.estate.Estate;
 import io.troupe.fuse.estate.Inheritance;
 import io.troupe.fuse.estate.Keeper;
+import io.troupe.fuse.estate.RemountRequests;
+import io.troupe.fuse.estate.Successor;
 import io.troupe.fuse.libc.Descriptors;
 import io.troupe.fuse.libc.Mounts;
 import io.troupe.fuse.mount.Backstage;
@@ -28,14 +25,17 @@ import io.troupe.fuse.protocol.Validity;
 import io.troupe.fuse.transport.Channel;
 import io.troupe.fuse.transport.DeviceChannel;
 import io.troupe.fuse.transport.Reader;
+import io.troupe.fuse.transport.RequestGate;
 import io.troupe.fuse.transport.RequestPool;
 import io.troupe.gateway.fs.InodeFileSystem;
 import io.troupe.gateway.succession.Succession;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -115,8 +115,8 @@ public final class FuseMount implements AutoCloseable {
   /**
    * Mounts a file system that can outlive this process.
    *
-   * @param successor the next process, which finds an {@link Inheritance}; if empty,
-   *     the mount ends with this process
+   * @param successor the next process, which finds an {@link Inheritance}; if empty, the mount ends
+   *     with this process
    */
   public static FuseMount mount(
       InodeFileSystem fs,
@@ -140,7 +140,8 @@ public final class FuseMount implements AutoCloseable {
     Operations operations =
         new Operations(fs, caching(settings), fs.clock(), settings.setsAccessTimes());
     // What the dead one has let the kernel keep nobody can recall: others wait until that is over.
-    Thread.sleep(cacheValidity(settings).minusMillis(ManagementFactory.getRuntimeMXBean().getUptime()));
+    Thread.sleep(
+        cacheValidity(settings).minusMillis(ManagementFactory.getRuntimeMXBean().getUptime()));
     operations.takeOver(left.estate());
     List<DeviceChannel> channels = left.channels().stream().map(DeviceChannel::of).toList();
     operations.notifyBy(channels.getFirst());

@@ -1,22 +1,22 @@
 package io.troupe.fuse;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import io.troupe.actors.errors.Done;
-import java.time.Duration;
-import java.util.concurrent.ExecutionException;
-import java.io.IOException;
-import io.troupe.gateway.fs.InodeFileSystem;
+import io.troupe.actors.errors.Result;
 import io.troupe.fuse.estate.Keeper;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import io.troupe.fuse.mount.MountException;
-import java.util.Objects;
 import io.troupe.fuse.transport.RequestGate;
 import io.troupe.fuse.transport.RequestPool;
-import io.troupe.actors.errors.Result;
+import io.troupe.gateway.fs.InodeFileSystem;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The old process's part of a remount. When the new process is connected, this one stops serving,
@@ -24,7 +24,8 @@ import java.util.concurrent.TimeoutException;
  *
  * @param cacheValidity for how long the kernel may use a name or attributes without asking
  */
-record Handover(InodeFileSystem fs, RequestGate gate, RequestPool pool, int readers, Duration cacheValidity) {
+record Handover(
+    InodeFileSystem fs, RequestGate gate, RequestPool pool, int readers, Duration cacheValidity) {
   private static final Logger LOG = LoggerFactory.getLogger(Handover.class);
 
   private static final Duration FLUSH_LIMIT = Duration.ofSeconds(30);
@@ -35,7 +36,8 @@ record Handover(InodeFileSystem fs, RequestGate gate, RequestPool pool, int read
   /** Completes only if the remount fails, with the cause. */
   CompletableFuture<String> start(CompletableFuture<Keeper> keeper, String request) {
     return keeper
-        .thenApplyAsync(k -> run(k, request), Thread.ofPlatform().daemon().name("fuse-remount")::start)
+        .thenApplyAsync(
+            k -> run(k, request), Thread.ofPlatform().daemon().name("fuse-remount")::start)
         .exceptionally(Throwable::toString)
         .whenComplete((cause, none) -> LOG.warn("event=remount-failed cause=\"{}\"", cause));
   }
@@ -80,10 +82,12 @@ record Handover(InodeFileSystem fs, RequestGate gate, RequestPool pool, int read
     await(fs.succession().orElseThrow().flushBuffers(), limit);
   }
 
-  private static void await(CompletionStage<Result<Done>> step, Duration limit) throws IOException, InterruptedException {
+  private static void await(CompletionStage<Result<Done>> step, Duration limit)
+      throws IOException, InterruptedException {
     String cause;
     try {
-      if (!(step.toCompletableFuture().get(limit.toMillis(), TimeUnit.MILLISECONDS) instanceof Result.Failed<Done> failed)) {
+      if (!(step.toCompletableFuture().get(limit.toMillis(), TimeUnit.MILLISECONDS)
+          instanceof Result.Failed<Done> failed)) {
         return;
       }
       cause = failed.errno() + " " + failed.detail();
@@ -92,6 +96,7 @@ record Handover(InodeFileSystem fs, RequestGate gate, RequestPool pool, int read
     } catch (TimeoutException e) {
       cause = "no answer within " + limit.toSeconds() + " s";
     }
-    throw new MountException("its changes cannot be flushed (" + cause + "); check troupe status, and try again");
+    throw new MountException(
+        "its changes cannot be flushed (" + cause + "); check troupe status, and try again");
   }
 }

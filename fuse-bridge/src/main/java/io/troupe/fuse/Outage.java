@@ -1,14 +1,14 @@
 package io.troupe.fuse;
 
-import io.troupe.fuse.transport.DeviceChannel;
-import java.time.Duration;
 import io.troupe.actors.errors.Errno;
 import io.troupe.fuse.estate.Inheritance;
-import io.troupe.fuse.transport.Notifier;
 import io.troupe.fuse.protocol.Opcode;
+import io.troupe.fuse.transport.DeviceChannel;
+import io.troupe.fuse.transport.Notifier;
 import io.troupe.fuse.transport.Reader;
 import io.troupe.fuse.transport.Request;
 import io.troupe.fuse.transport.RequestPool;
+import java.time.Duration;
 
 /** Fails the calls on a mount whose takeover has waited too long for the cluster. */
 public final class Outage {
@@ -23,14 +23,21 @@ public final class Outage {
     Notifier kernel = new Notifier();
     kernel.begin(channel);
     if (kernel.resend()) {
-      Thread.ofPlatform().daemon().name("fuse-outage").start(new Reader(channel, new RequestPool(1), Outage::answer)).join(PERIOD);
+      Thread.ofPlatform()
+          .daemon()
+          .name("fuse-outage")
+          .start(new Reader(channel, new RequestPool(1), Outage::answer))
+          .join(PERIOD);
     }
   }
 
   /** The kernel would not repeat a failed release or unlock, so these wait for the next process. */
   private static void answer(Request request) {
     int opcode = request.opcode();
-    if (Opcode.hasNoReply(opcode) || opcode == Opcode.RELEASE || opcode == Opcode.SETLK || opcode == Opcode.SETLKW) {
+    if (Opcode.hasNoReply(opcode)
+        || opcode == Opcode.RELEASE
+        || opcode == Opcode.SETLK
+        || opcode == Opcode.SETLKW) {
       request.noReply();
     } else {
       request.fail(Errno.EIO);

@@ -1,13 +1,12 @@
 package io.troupe.gateway.content;
 
-import io.troupe.gateway.succession.UnsyncedLog;
-import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.replica.Synced;
 import io.troupe.actors.volume.FileDescription;
@@ -17,6 +16,7 @@ import io.troupe.gateway.backlog.ChangeCalls;
 import io.troupe.gateway.io.Retry;
 import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
+import io.troupe.gateway.succession.UnsyncedLog;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

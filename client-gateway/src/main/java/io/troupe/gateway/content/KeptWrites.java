@@ -165,8 +165,8 @@ final class KeptWrites {
         for (Map.Entry<OsdId, Lane> lane : lanes.entrySet()) {
           for (Write w : lane.getValue().writes) {
             if (w.number <= marked) {
-            old.put(lane.getKey(), marked);
-            logged.add(w.osd, w.incarnation);
+              old.put(lane.getKey(), marked);
+              logged.add(w.osd, w.incarnation);
             }
           }
         }

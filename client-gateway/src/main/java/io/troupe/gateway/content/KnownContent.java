@@ -1,7 +1,5 @@
 package io.troupe.gateway.content;
 
-import java.util.function.Supplier;
-import io.troupe.gateway.succession.UnsyncedLog;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
@@ -11,11 +9,13 @@ import io.troupe.actors.id.OsdId;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.actors.volume.PendingCut;
 import io.troupe.gateway.succession.Succession;
+import io.troupe.gateway.succession.UnsyncedLog;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.Supplier;
 
 /**
  * What this client knows of the content of a file that it has open, and the cluster may not have

@@ -1,10 +1,9 @@
 package io.troupe.gateway.content;
 
-import java.util.concurrent.ConcurrentHashMap;
-import io.troupe.gateway.succession.UnsyncedLog;
-import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.id.VolumeId;
+import io.troupe.gateway.succession.UnsyncedLog;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -13,6 +12,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * What closes have left to OSDs to have on their disks soon, until it is known to be there; and the
@@ -45,7 +45,8 @@ final class Leftovers {
   private final LinkedHashMap<FileId, Integer> lost = new LinkedHashMap<>();
 
   /** Log entries of the previous process, by inode and id, until their files are reopened. */
-  private final Map<Long, Map<Integer, UnsyncedLog.Acknowledged>> inherited = new ConcurrentHashMap<>();
+  private final Map<Long, Map<Integer, UnsyncedLog.Acknowledged>> inherited =
+      new ConcurrentHashMap<>();
 
   private volatile UnsyncedLog log = UnsyncedLog.NONE;
   private long number;
@@ -58,24 +59,26 @@ final class Leftovers {
   synchronized void logIn(UnsyncedLog log, VolumeId volume, Set<Long> openInodes) {
     this.log = log;
     Map<Integer, UnsyncedLog.Entry> entries = log.entries();
-    entries.forEach((id, entry) -> {
-      FileId file = new FileId(volume, entry.inode());
-      switch (entry) {
-        case UnsyncedLog.Acknowledged a when openInodes.contains(a.inode()) -> {
-          inherited.computeIfAbsent(a.inode(), i -> new HashMap<>()).put(id, a);
-          return;
-        }
-        case UnsyncedLog.Acknowledged _ -> addLoss(file); // its close has failed
-        case UnsyncedLog.Syncing s -> add(file, s.osd(), s.boot());
-        case UnsyncedLog.Lost _ -> addLoss(file);
-      }
-      log.remove(id);
-    });
+    entries.forEach(
+        (id, entry) -> {
+          FileId file = new FileId(volume, entry.inode());
+          switch (entry) {
+            case UnsyncedLog.Acknowledged a when openInodes.contains(a.inode()) -> {
+              inherited.computeIfAbsent(a.inode(), i -> new HashMap<>()).put(id, a);
+              return;
+            }
+            case UnsyncedLog.Acknowledged _ -> addLoss(file); // its close has failed
+            case UnsyncedLog.Syncing s -> add(file, s.osd(), s.boot());
+            case UnsyncedLog.Lost _ -> addLoss(file);
+          }
+          log.remove(id);
+        });
   }
 
   /** Gives a reopened file the writes of the dead process, for its next sync to check. */
   void passInherited(long inode, KnownContent content) {
-    Map<Integer, UnsyncedLog.Acknowledged> entries = inherited.isEmpty() ? null : inherited.remove(inode);
+    Map<Integer, UnsyncedLog.Acknowledged> entries =
+        inherited.isEmpty() ? null : inherited.remove(inode);
     if (entries != null) {
       entries.values().forEach(a -> content.acknowledged(a.osd(), a.incarnation()));
       entries.keySet().forEach(log::remove);

@@ -1,10 +1,10 @@
 package io.troupe.gateway.content;
 
+import io.troupe.actors.id.OsdId;
+import io.troupe.gateway.succession.UnsyncedLog;
 import java.util.ArrayList;
 import java.util.List;
-import io.troupe.actors.id.OsdId;
 import java.util.function.Supplier;
-import io.troupe.gateway.succession.UnsyncedLog;
 
 /** The entries that one open file has in the {@link UnsyncedLog}. Thread-safe; no I/O. */
 final class LoggedWrites {

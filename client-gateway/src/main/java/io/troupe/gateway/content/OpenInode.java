@@ -211,7 +211,8 @@ public final class OpenInode {
   public void forget() {
     content.kept().close();
     bypassJournal();
-    if (sender.flatMap(WriteSender::takeError).isPresent() || content.logged().hasUnreportedLoss()) {
+    if (sender.flatMap(WriteSender::takeError).isPresent()
+        || content.logged().hasUnreportedLoss()) {
       leftovers.addLoss(file);
     }
     content.logged().clear();

@@ -211,7 +211,9 @@ record ContentCalls(
     OpenInode open = files.ofHandle(handle);
     return open == null
         ? badHandle(handle)
-        : flush.close(open).thenApply(r -> files.withLosses(handle, open.withWriteError(r), false, memo));
+        : flush
+            .close(open)
+            .thenApply(r -> files.withLosses(handle, open.withWriteError(r), false, memo));
   }
 
   CompletionStage<Result<Done>> fsync(long handle, Flushing how) {

@@ -1,7 +1,5 @@
 package io.troupe.gateway.fs;
 
-import java.util.Set;
-import io.troupe.gateway.succession.UnsyncedLog;
 import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.delegation.Term;
 import io.troupe.actors.directory.Protocol;
@@ -30,6 +28,7 @@ import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
 import io.troupe.gateway.session.SessionLeases;
 import io.troupe.gateway.succession.Succession;
+import io.troupe.gateway.succession.UnsyncedLog;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -38,6 +37,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -180,7 +180,11 @@ record TakeOver(
   @Override
   public CompletionStage<Result<Done>> flushBuffers() {
     return Flush.together(files.all().stream().map(open -> flush.of(open, Flushing.CLOSE)).toList())
-        .thenCompose(data -> partitions.ask(mrc::sync).thenApply(metadata -> metadata instanceof Result.Failed<?> f ? f.as() : data));
+        .thenCompose(
+            data ->
+                partitions
+                    .ask(mrc::sync)
+                    .thenApply(metadata -> metadata instanceof Result.Failed<?> f ? f.as() : data));
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.troupe.gateway.opens;
 
-import io.troupe.gateway.succession.Memo;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -8,6 +7,7 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.volume.FileDescription;
 import io.troupe.gateway.content.OpenInode;
+import io.troupe.gateway.succession.Memo;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Collection;
@@ -106,7 +106,10 @@ public final class Handles {
     if (last) {
       handle.delivered = losses;
     }
-    handle.file.lossesReported(losses, byHandle.values().stream().noneMatch(h -> h.file.equals(handle.file) && h.delivered < losses));
+    handle.file.lossesReported(
+        losses,
+        byHandle.values().stream()
+            .noneMatch(h -> h.file.equals(handle.file) && h.delivered < losses));
   }
 
   public @Nullable OpenInode ofInode(long inode) {

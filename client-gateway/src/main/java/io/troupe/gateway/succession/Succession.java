@@ -1,7 +1,5 @@
 package io.troupe.gateway.succession;
 
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
@@ -9,6 +7,8 @@ import io.troupe.actors.locks.Lock;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /** A client whose process may be followed by another one, or follows one. Thread-safe. */

@@ -1,12 +1,12 @@
 package io.troupe.gateway.succession;
 
-import java.util.Map;
 import io.troupe.actors.id.OsdId;
+import java.util.Map;
 
 /**
  * Outlives a mount's process, and lists the acknowledged writes that the next process cannot replay
- * from the journal. With it, that process's fsync detects their loss. An entry is removed only after
- * any entry that replaces it has been added. Thread-safe; never blocks.
+ * from the journal. With it, that process's fsync detects their loss. An entry is removed only
+ * after any entry that replaces it has been added. Thread-safe; never blocks.
  */
 public interface UnsyncedLog {
   /** The id of an entry that is not stored. Removing it does nothing. */

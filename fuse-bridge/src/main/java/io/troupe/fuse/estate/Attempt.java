@@ -1,10 +1,10 @@
 package io.troupe.fuse.estate;
 
-import java.time.Duration;
-import java.nio.file.Files;
 import java.io.IOException;
-import java.util.Optional;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
 
 /**
  * One attempt of a {@link Keeper} to restart a mount's process.

@@ -1,8 +1,8 @@
 package io.troupe.fuse.estate;
 
-import io.troupe.gateway.succession.UnsyncedLog;
 import io.troupe.fuse.protocol.Roots;
 import io.troupe.gateway.succession.Succession;
+import io.troupe.gateway.succession.UnsyncedLog;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
@@ -75,7 +75,9 @@ public final class Estate {
 
   /** The mount point; empty where {@link #left} is. */
   static Optional<Path> directory(MemorySegment memory) {
-    return memory.get(ValueLayout.JAVA_LONG, 0) == FORMAT ? Optional.of(Path.of(text(memory, DIRECTORY))) : Optional.empty();
+    return memory.get(ValueLayout.JAVA_LONG, 0) == FORMAT
+        ? Optional.of(Path.of(text(memory, DIRECTORY)))
+        : Optional.empty();
   }
 
   private long word(int at) {

@@ -39,13 +39,14 @@ public record Inheritance(Estate estate, int memory, List<Integer> channels) {
   }
 
   /**
-   * What this process was started with; empty where it is the first of its mount. A {@link
-   * Standby} must not call this before its turn, because it indexes the estate.
+   * What this process was started with; empty where it is the first of its mount. A {@link Standby}
+   * must not call this before its turn, because it indexes the estate.
    *
    * @throws MountException where a later version has left it
    */
   public static Optional<Inheritance> ofThisProcess() throws IOException {
-    String numbers = Standby.ofThisProcess().map(Standby::inherited).orElse(System.getenv(VARIABLE));
+    String numbers =
+        Standby.ofThisProcess().map(Standby::inherited).orElse(System.getenv(VARIABLE));
     if (numbers == null) {
       return Optional.empty();
     }
@@ -60,7 +61,8 @@ public record Inheritance(Estate estate, int memory, List<Integer> channels) {
   }
 
   private static MountException unknownFormat() {
-    return new MountException("cannot take a mount over from a later version of Troupe; mount it anew");
+    return new MountException(
+        "cannot take a mount over from a later version of Troupe; mount it anew");
   }
 
   private static MemorySegment map(int fd) throws IOException {

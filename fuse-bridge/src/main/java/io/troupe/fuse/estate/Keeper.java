@@ -1,17 +1,18 @@
 package io.troupe.fuse.estate;
 
-import java.util.ArrayList;
-import java.util.stream.Collectors;
-import java.util.concurrent.CountDownLatch;
-import java.io.IOException;
-import java.util.List;
-import ch.qos.logback.classic.Logger;
-import java.util.Map;
 import io.troupe.fuse.libc.MemoryFile;
 import io.troupe.fuse.mount.MountException;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
 import java.util.Optional;
-import java.util.stream.Stream;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The supervisor of a mount: a shell that waits for the death of this process, and then starts the
@@ -100,7 +101,8 @@ public final class Keeper implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
   private WaitingChild shell;
 
-  private Keeper(Estate.Mount mount, List<Integer> inherited, Successor successor) throws IOException {
+  private Keeper(Estate.Mount mount, List<Integer> inherited, Successor successor)
+      throws IOException {
     this.mount = mount;
     this.inherited = inherited;
     this.successor = successor;
@@ -124,14 +126,21 @@ public final class Keeper implements AutoCloseable {
     Optional<Standby> standby = Standby.ofThisProcess();
     return standby.isPresent()
         ? standby.get().supervisor()
-        : ProcessHandle.current().parent().filter(p -> Long.toString(p.pid()).equals(System.getenv(VARIABLE)));
+        : ProcessHandle.current()
+            .parent()
+            .filter(p -> Long.toString(p.pid()).equals(System.getenv(VARIABLE)));
   }
 
   private WaitingChild startShell() throws IOException {
     Map<String, String> environment = successor.environment(mount.directory());
     environment.put(Inheritance.VARIABLE, inheritedNumbers());
     List<String> command = new ArrayList<>(List.of("/bin/sh", "-c", SCRIPT, "troupe-keeper"));
-    Stream.of(ProcessHandle.current().pid(), mount.device(), mount.directory(), successor.limit().toSeconds(), handover.path())
+    Stream.of(
+            ProcessHandle.current().pid(),
+            mount.device(),
+            mount.directory(),
+            successor.limit().toSeconds(),
+            handover.path())
         .map(String::valueOf)
         .forEach(command::add);
     command.addAll(successor.command());
@@ -174,7 +183,8 @@ public final class Keeper implements AutoCloseable {
       }
       return true;
     } catch (IOException e) {
-      LOG.error("directory={} event=supervisor-missing cause=\"{}\"", mount.directory(), e.getMessage());
+      LOG.error(
+          "directory={} event=supervisor-missing cause=\"{}\"", mount.directory(), e.getMessage());
       return false;
     }
   }
@@ -192,7 +202,8 @@ public final class Keeper implements AutoCloseable {
    * @param request the id of the remount
    * @throws IOException with one line for the user; this process remains the mount's server
    */
-  public void handOver(String request, Preparation preparation) throws IOException, InterruptedException {
+  public void handOver(String request, Preparation preparation)
+      throws IOException, InterruptedException {
     WaitingChild standby = startStandby(request);
     boolean isCommitted = false;
     try {

@@ -1,15 +1,15 @@
 package io.troupe.fuse.estate;
 
-import java.nio.file.Files;
-import java.util.HashMap;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.InvalidPathException;
+import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.nio.file.Path;
-import java.util.regex.Pattern;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -23,7 +23,8 @@ public record MountSubtree(Path root) {
   private static final int MAX_LINKS = 40;
 
   /** Variables with paths that the shell, the dynamic linker, libc or the launcher may access. */
-  private static final Pattern PATH_VARIABLE = Pattern.compile(".*(PATH|HOME|DIRS?|PWD|ENV)|LD_PRELOAD");
+  private static final Pattern PATH_VARIABLE =
+      Pattern.compile(".*(PATH|HOME|DIRS?|PWD|ENV)|LD_PRELOAD");
 
   private static final List<String> SYSTEM_PATH = List.of("/usr/bin", "/bin");
 
@@ -57,12 +58,14 @@ public record MountSubtree(Path root) {
   /** A mutable copy of an environment, without the paths that enter the mount. */
   Map<String, String> removeFrom(Map<String, String> environment) {
     Map<String, String> safe = new HashMap<>();
-    environment.forEach((name, value) -> {
-      List<String> parts = PATH_VARIABLE.matcher(name).matches() ? outside(value) : List.of(value);
-      if (!parts.isEmpty()) {
-        safe.put(name, String.join(":", parts));
-      }
-    });
+    environment.forEach(
+        (name, value) -> {
+          List<String> parts =
+              PATH_VARIABLE.matcher(name).matches() ? outside(value) : List.of(value);
+          if (!parts.isEmpty()) {
+            safe.put(name, String.join(":", parts));
+          }
+        });
     Set<String> path = new LinkedHashSet<>(outside(environment.getOrDefault("PATH", "")));
     path.remove("");
     path.addAll(SYSTEM_PATH);

@@ -2,8 +2,6 @@ package io.troupe.fuse.estate;
 
 import io.troupe.actors.fs.FileTime;
 import io.troupe.gateway.succession.Succession;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -12,7 +10,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**

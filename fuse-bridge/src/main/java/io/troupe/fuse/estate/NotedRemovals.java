@@ -4,8 +4,8 @@ import io.troupe.actors.fs.Attributes;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.jspecify.annotations.Nullable;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The attributes of removed inodes that the kernel still holds, such as open directories and FIFOs.
@@ -28,8 +28,16 @@ public final class NotedRemovals {
   }
 
   public synchronized void put(Attributes a) {
-    int slot = slots.add(KIND, a.inode(), pair(a.mode(), a.rdev()), pair(a.uid(), a.gid()), a.sizeBytes(),
-        Slots.nanos(a.atime()), Slots.nanos(a.mtime()), Slots.nanos(a.ctime()));
+    int slot =
+        slots.add(
+            KIND,
+            a.inode(),
+            pair(a.mode(), a.rdev()),
+            pair(a.uid(), a.gid()),
+            a.sizeBytes(),
+            Slots.nanos(a.atime()),
+            Slots.nanos(a.mtime()),
+            Slots.nanos(a.ctime()));
     free(byInode.put(a.inode(), slot));
   }
 
@@ -54,7 +62,18 @@ public final class NotedRemovals {
   private Attributes attributes(int slot) {
     long modeAndRdev = slots.word(slot, 1);
     long owner = slots.word(slot, 2);
-    return new Attributes(slots.word(slot, 0), (int) (modeAndRdev >> 32), 0, (int) (owner >> 32), (int) owner,
-        (int) modeAndRdev, slots.word(slot, 3), 0, slots.time(slot, 4), slots.time(slot, 5), slots.time(slot, 6), Optional.empty());
+    return new Attributes(
+        slots.word(slot, 0),
+        (int) (modeAndRdev >> 32),
+        0,
+        (int) (owner >> 32),
+        (int) owner,
+        (int) modeAndRdev,
+        slots.word(slot, 3),
+        0,
+        slots.time(slot, 4),
+        slots.time(slot, 5),
+        slots.time(slot, 6),
+        Optional.empty());
   }
 }

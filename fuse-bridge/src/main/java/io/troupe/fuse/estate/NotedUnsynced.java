@@ -1,10 +1,10 @@
 package io.troupe.fuse.estate;
 
+import io.troupe.actors.id.OsdId;
+import io.troupe.gateway.succession.UnsyncedLog;
 import java.util.HashMap;
 import java.util.Map;
-import io.troupe.actors.id.OsdId;
 import java.util.UUID;
-import io.troupe.gateway.succession.UnsyncedLog;
 
 /**
  * The {@link UnsyncedLog} of a mount. The id of an entry is its slot.
@@ -30,7 +30,8 @@ record NotedUnsynced(Slots slots) implements UnsyncedLog {
   }
 
   private int add(long kind, long inode, UUID osd, long value) {
-    return slots.add(kind, inode, osd.getMostSignificantBits(), osd.getLeastSignificantBits(), value);
+    return slots.add(
+        kind, inode, osd.getMostSignificantBits(), osd.getLeastSignificantBits(), value);
   }
 
   @Override

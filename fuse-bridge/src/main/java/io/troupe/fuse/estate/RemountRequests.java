@@ -1,17 +1,17 @@
 package io.troupe.fuse.estate;
 
-import java.util.concurrent.CompletableFuture;
-import java.time.Duration;
-import java.util.function.Function;
 import java.io.IOException;
-import java.util.Optional;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 
 /**
- * Both sides of the request to replace a mount's process. The requester polls the extended attribute
- * {@code user.troupe.remount.PID-NONCE}; the first read starts the remount. Unlike a write, a read
- * also reaches a read-only mount. Thread-safe.
+ * Both sides of the request to replace a mount's process. The requester polls the extended
+ * attribute {@code user.troupe.remount.PID-NONCE}; the first read starts the remount. Unlike a
+ * write, a read also reaches a read-only mount. Thread-safe.
  */
 public final class RemountRequests {
   /** The prefix of the attribute, without {@code user.}. */
@@ -66,8 +66,12 @@ public final class RemountRequests {
     }
   }
 
-  /** Has that server replaced, and returns the error message if that fails. The mount limits the wait. */
-  public static Optional<String> send(Path mount, Server server) throws IOException, InterruptedException {
+  /**
+   * Has that server replaced, and returns the error message if that fails. The mount limits the
+   * wait.
+   */
+  public static Optional<String> send(Path mount, Server server)
+      throws IOException, InterruptedException {
     String name = ATTRIBUTE + server.pid() + "-" + UUID.randomUUID();
     while (true) {
       String answer = Server.attribute(mount, name);

@@ -1,16 +1,16 @@
 package io.troupe.fuse.estate;
 
-import java.time.Duration;
-import io.troupe.actors.fs.FileTime;
-import java.time.Instant;
-import java.util.concurrent.TimeUnit;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
+import io.troupe.actors.fs.FileTime;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.lang.invoke.VarHandle;
+import java.time.Duration;
+import java.time.Instant;
 import java.util.BitSet;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 
 /**

@@ -1,12 +1,12 @@
 package io.troupe.fuse.estate;
 
-import java.nio.file.Path;
-import java.time.Duration;
-import java.io.IOException;
 import io.troupe.fuse.libc.MemoryFile;
 import io.troupe.fuse.mount.MountException;
-import java.util.Optional;
+import java.io.IOException;
 import java.io.OutputStream;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Optional;
 
 /**
  * The new process of a remount, which starts while the old one still serves. The two and the
@@ -71,7 +71,8 @@ public record Standby(MemoryFile handover, String inherited, String request) {
   }
 
   /** Runs in the old process; returns the standby's process id. */
-  static long awaitReady(MemoryFile handover, WaitingChild standby, Duration limit) throws IOException, InterruptedException {
+  static long awaitReady(MemoryFile handover, WaitingChild standby, Duration limit)
+      throws IOException, InterruptedException {
     long deadline = System.nanoTime() + limit.toNanos();
     while (System.nanoTime() - deadline < 0) {
       boolean isAlive = standby.isAlive();
@@ -87,7 +88,10 @@ public record Standby(MemoryFile handover, String inherited, String request) {
       }
       Thread.sleep(POLL);
     }
-    throw new MountException("the new process has not connected within " + limit.toSeconds() + " s; see the mount's log");
+    throw new MountException(
+        "the new process has not connected within "
+            + limit.toSeconds()
+            + " s; see the mount's log");
   }
 
   static void promote(MemoryFile handover, long pid, long supervisor) throws IOException {

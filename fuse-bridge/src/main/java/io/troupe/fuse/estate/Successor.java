@@ -1,11 +1,11 @@
 package io.troupe.fuse.estate;
 
+import io.troupe.fuse.libc.MemoryFile;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import io.troupe.fuse.libc.MemoryFile;
-import java.nio.file.Path;
 
 /**
  * How to start the next process of a mount.
@@ -14,7 +14,8 @@ import java.nio.file.Path;
  * @param files the next process inherits them after a crash
  * @param limit for the process to start, connect and take over
  */
-public record Successor(List<String> command, Map<String, String> variables, List<MemoryFile> files, Duration limit) {
+public record Successor(
+    List<String> command, Map<String, String> variables, List<MemoryFile> files, Duration limit) {
   /** For a mount that ends with its process. */
   static final Successor NONE = new Successor(List.of(), Map.of(), List.of(), Duration.ZERO);
 
@@ -22,7 +23,8 @@ public record Successor(List<String> command, Map<String, String> variables, Lis
   Map<String, String> environment(Path mount) {
     Map<String, String> all = new HashMap<>(System.getenv());
     all.putAll(variables);
-    List.of(Inheritance.VARIABLE, Standby.VARIABLE, Attempt.VARIABLE, Keeper.VARIABLE).forEach(all::remove);
+    List.of(Inheritance.VARIABLE, Standby.VARIABLE, Attempt.VARIABLE, Keeper.VARIABLE)
+        .forEach(all::remove);
     return new MountSubtree(mount).removeFrom(all);
   }
 }

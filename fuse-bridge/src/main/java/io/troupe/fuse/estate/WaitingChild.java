@@ -1,13 +1,13 @@
 package io.troupe.fuse.estate;
 
-import java.util.concurrent.atomic.AtomicBoolean;
 import io.troupe.fuse.libc.Children;
-import java.util.concurrent.CountDownLatch;
 import io.troupe.fuse.libc.Descriptors;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 
 /** A child process whose standard input ends when this process dies. Thread-safe. */
 final class WaitingChild implements AutoCloseable {
@@ -15,7 +15,8 @@ final class WaitingChild implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
   private boolean hasExited;
 
-  WaitingChild(List<String> command, Map<String, String> environment, List<Integer> descriptors) throws IOException {
+  WaitingChild(List<String> command, Map<String, String> environment, List<Integer> descriptors)
+      throws IOException {
     child = Children.start(command, environment, descriptors);
     giveInputToThread();
   }
@@ -48,7 +49,6 @@ final class WaitingChild implements AutoCloseable {
       Descriptors.close(child.input());
     }
   }
-
 
   int pid() {
     return child.pid();

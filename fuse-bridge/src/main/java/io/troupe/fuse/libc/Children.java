@@ -1,6 +1,5 @@
 package io.troupe.fuse.libc;
 
-import java.util.Map;
 import static java.lang.foreign.ValueLayout.ADDRESS;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 
@@ -12,6 +11,7 @@ import java.lang.invoke.MethodHandle;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
@@ -68,7 +68,8 @@ public final class Children {
    *
    * @param kept it has these under the same numbers, and no others
    */
-  public static Child start(List<String> command, Map<String, String> environment, List<Integer> kept)
+  public static Child start(
+      List<String> command, Map<String, String> environment, List<Integer> kept)
       throws IOException {
     try (Arena arena = Arena.ofConfined()) {
       CallState state = CallState.allocate(arena);
@@ -81,7 +82,7 @@ public final class Children {
             Helper.spawn(
                 arena,
                 command,
-environment.entrySet().stream().map(e -> e.getKey() + "=" + e.getValue()).toList(),
+                environment.entrySet().stream().map(e -> e.getKey() + "=" + e.getValue()).toList(),
                 actions -> {
                   Helper.duplicate(actions, theirs, 0);
                   for (int fd = 3; fd < end; fd++) {
@@ -152,7 +153,9 @@ environment.entrySet().stream().map(e -> e.getKey() + "=" + e.getValue()).toList
   public static boolean reap(Child child) {
     try (Arena arena = Arena.ofConfined()) {
       CallState state = CallState.allocate(arena);
-      return (int) Helper.WAITPID.invokeExact(state.memory(), child.pid(), MemorySegment.NULL, WNOHANG) != 0;
+      return (int)
+              Helper.WAITPID.invokeExact(state.memory(), child.pid(), MemorySegment.NULL, WNOHANG)
+          != 0;
     } catch (Throwable t) {
       throw Symbols.unexpected(t);
     }

@@ -1,10 +1,10 @@
 package io.troupe.fuse.libc;
 
-import java.nio.file.Files;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.nio.charset.StandardCharsets;
 
 /** A small anonymous file that a child process can inherit. */
 public record MemoryFile(int fd) implements AutoCloseable {

@@ -1,14 +1,14 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.actors.fs.Name;
-import io.troupe.fuse.estate.RemountRequests;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Name;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
 import io.troupe.fuse.estate.Estate;
 import io.troupe.fuse.estate.NotedHandles;
 import io.troupe.fuse.estate.NotedRequests;
+import io.troupe.fuse.estate.RemountRequests;
 import io.troupe.fuse.estate.Server;
 import io.troupe.fuse.protocol.Opcode;
 import io.troupe.fuse.protocol.OpenIn;
@@ -174,8 +174,10 @@ final class Bequest {
 
   /** {@link XattrNames#SERVER} or a remount's state; empty if the mount ends with this process. */
   Optional<String> attribute(Name name, int uid) {
-    return kept.flatMap(k -> XattrNames.isRemount(name)
-        ? remounts.map(r -> r.answer(XattrNames.remountRequest(name), uid))
-        : Optional.of(Server.ofThisProcess().toString()));
+    return kept.flatMap(
+        k ->
+            XattrNames.isRemount(name)
+                ? remounts.map(r -> r.answer(XattrNames.remountRequest(name), uid))
+                : Optional.of(Server.ofThisProcess().toString()));
   }
 }

@@ -1,12 +1,12 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.fuse.estate.RemountRequests;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.fuse.estate.Estate;
 import io.troupe.fuse.estate.NotedHandles;
+import io.troupe.fuse.estate.RemountRequests;
 import io.troupe.fuse.protocol.InitIn;
 import io.troupe.fuse.protocol.Opcode;
 import io.troupe.fuse.protocol.Roots;

@@ -1,11 +1,11 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.fuse.estate.NotedRemovals;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.volume.AttributeChange;
+import io.troupe.fuse.estate.NotedRemovals;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -46,8 +46,8 @@ final class RemovedInodes {
 
   synchronized void forgotten(long inode) {
     if (kept.remove(inode) != null) {
- noted.ifPresent(n -> n.remove(inode));
-}
+      noted.ifPresent(n -> n.remove(inode));
+    }
   }
 
   synchronized Optional<Attributes> of(long inode) {
@@ -71,8 +71,8 @@ final class RemovedInodes {
             .withTimes(
                 c.atime().orElse(a.atime()), c.mtime().orElse(a.mtime()), c.ctime().orElse(now));
     if (kept.containsKey(a.inode())) {
-put(changed);
-}
+      put(changed);
+    }
     return changed;
   }
 }

@@ -1,12 +1,12 @@
 package io.troupe.fuse.ops;
 
-import io.troupe.fuse.estate.RemountRequests;
-import java.nio.charset.StandardCharsets;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.actors.fs.Name;
+import io.troupe.fuse.estate.RemountRequests;
 import io.troupe.fuse.estate.Server;
 import io.troupe.fuse.transport.Request;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**

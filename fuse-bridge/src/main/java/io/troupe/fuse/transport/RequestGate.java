@@ -1,7 +1,7 @@
 package io.troupe.fuse.transport;
 
-import java.util.concurrent.CompletableFuture;
 import io.troupe.fuse.protocol.Opcode;
+import java.util.concurrent.CompletableFuture;
 
 /**
  * Holds requests back while it is closed. If the process exits meanwhile, the kernel resends them

@@ -1,23 +1,23 @@
 package io.troupe.fuse.estate;
 
-import io.troupe.actors.fs.Attributes;
-import java.util.List;
-import io.troupe.actors.id.OsdId;
-import java.util.UUID;
-import io.troupe.gateway.succession.UnsyncedLog;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.id.OsdId;
 import io.troupe.actors.locks.Lock;
 import io.troupe.actors.locks.LockOwner;
 import io.troupe.fuse.protocol.Roots;
 import io.troupe.gateway.succession.Memo;
 import io.troupe.gateway.succession.Succession;
+import io.troupe.gateway.succession.UnsyncedLog;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
@@ -45,7 +45,11 @@ final class EstateTest {
   @Test
   void hasUnsyncedWrites() {
     OsdId osd = new OsdId(new UUID(-1, 2));
-    List<UnsyncedLog.Entry> entries = List.of(new UnsyncedLog.Acknowledged(5, osd, -7), new UnsyncedLog.Syncing(6, osd, 8), new UnsyncedLog.Lost(9));
+    List<UnsyncedLog.Entry> entries =
+        List.of(
+            new UnsyncedLog.Acknowledged(5, osd, -7),
+            new UnsyncedLog.Syncing(6, osd, 8),
+            new UnsyncedLog.Lost(9));
     entries.forEach(first.unsynced()::add);
     first.unsynced().remove(first.unsynced().add(new UnsyncedLog.Lost(10)));
 
@@ -54,7 +58,20 @@ final class EstateTest {
 
   @Test
   void hasRemovedInodesUntilTheKernelForgetsThem() {
-    Attributes fifo = new Attributes(5, 010644, 0, -2, -3, 4, 0, 0, new FileTime(1, 2), new FileTime(3, 4), new FileTime(5, 6), Optional.empty());
+    Attributes fifo =
+        new Attributes(
+            5,
+            010644,
+            0,
+            -2,
+            -3,
+            4,
+            0,
+            0,
+            new FileTime(1, 2),
+            new FileTime(3, 4),
+            new FileTime(5, 6),
+            Optional.empty());
     first.removals().put(fifo.withMode(010600));
     first.removals().put(fifo);
 

@@ -1,12 +1,13 @@
 package io.troupe.fuse.estate;
 
-import java.nio.file.Files;
-import java.io.IOException;
-import java.util.Map;
-import java.nio.file.Path;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 final class MountSubtreeTest {
   @Test
@@ -23,8 +24,10 @@ final class MountSubtreeTest {
 
   @Test
   void removesItsPathsFromTheEnvironment() {
-    Map<String, String> given = Map.of("PATH", "/vol/bin:/sbin", "HOME", "/vol/me", "PWD", "/vol", "LANG", "C");
+    Map<String, String> given =
+        Map.of("PATH", "/vol/bin:/sbin", "HOME", "/vol/me", "PWD", "/vol", "LANG", "C");
 
-    assertThat(new MountSubtree(Path.of("/vol")).removeFrom(given)).isEqualTo(Map.of("PATH", "/sbin:/usr/bin:/bin", "LANG", "C"));
+    assertThat(new MountSubtree(Path.of("/vol")).removeFrom(given))
+        .isEqualTo(Map.of("PATH", "/sbin:/usr/bin:/bin", "LANG", "C"));
   }
 }

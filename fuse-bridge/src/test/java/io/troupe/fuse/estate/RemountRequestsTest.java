@@ -1,10 +1,11 @@
 package io.troupe.fuse.estate;
 
-import java.util.ArrayList;
-import java.util.concurrent.CompletableFuture;
-import java.util.List;
-import org.junit.jupiter.api.Test;
 import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
 
 final class RemountRequestsTest {
   private static final int OWNER = 1000;
@@ -12,10 +13,13 @@ final class RemountRequestsTest {
   private final String request = ProcessHandle.current().pid() + "-a";
   private final List<String> started = new ArrayList<>();
   private final CompletableFuture<String> failure = new CompletableFuture<>();
-  private final RemountRequests requests = new RemountRequests(OWNER, id -> {
-    started.add(id);
-    return failure;
-  });
+  private final RemountRequests requests =
+      new RemountRequests(
+          OWNER,
+          id -> {
+            started.add(id);
+            return failure;
+          });
 
   @Test
   void runsOneRemountAtATimeAndReportsItsFailure() {

@@ -1,16 +1,15 @@
 package io.troupe.node.cli;
 
-import java.time.Duration;
+import io.troupe.fuse.estate.MountSubtree;
+import io.troupe.fuse.estate.Server;
+import io.troupe.fuse.libc.MemoryFile;
+import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.io.IOException;
-import java.util.List;
-import java.util.Map;
-import io.troupe.fuse.libc.MemoryFile;
-import io.troupe.fuse.estate.MountSubtree;
-import java.util.Optional;
 import java.nio.file.Path;
-import io.troupe.fuse.estate.Server;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
@@ -35,8 +34,12 @@ final class LegacyRemount {
 
   /** Returns the error message if the process is not replaced. */
   static Optional<String> run(Path mount, Server server) throws IOException, InterruptedException {
-    Optional<ProcessHandle> process = ProcessHandle.of(server.pid()).filter(p -> server.namespace().equals(Server.ofThisProcess().namespace()));
-    String denied = "cannot stop process %d; run this command as the same user and in the same container".formatted(server.pid());
+    Optional<ProcessHandle> process =
+        ProcessHandle.of(server.pid())
+            .filter(p -> server.namespace().equals(Server.ofThisProcess().namespace()));
+    String denied =
+        "cannot stop process %d; run this command as the same user and in the same container"
+            .formatted(server.pid());
     if (process.isEmpty()) {
       return Optional.of(denied);
     }
@@ -60,7 +63,8 @@ final class LegacyRemount {
     return Optional.of("process " + server.pid() + " has not exited");
   }
 
-  private static Optional<String> check(Path mount, ProcessHandle server) throws IOException, InterruptedException {
+  private static Optional<String> check(Path mount, ProcessHandle server)
+      throws IOException, InterruptedException {
     for (ProcessInfo child : server.children().map(ProcessInfo::of).toList()) {
       List<String> words = child.commandLine();
       if (words.indexOf("troupe-keeper") != NAME_INDEX || words.size() <= COMMAND_INDEX) {
@@ -72,21 +76,28 @@ final class LegacyRemount {
         System.err.println(ERROR_PREFIX + "the settings of another user's mount are not checked");
         return Optional.empty();
       }
-      Map<String, String> environment = child.environment();
-      for (String name : List.of("PATH", "HOME", "PWD")) {
-        if (Stream.of(environment.getOrDefault(name, "").split(":", -1)).map(Path::of).filter(Path::isAbsolute).anyMatch(new MountSubtree(mount)::contains)) {
-          return Optional.of("its " + name + " leads into the mount, which would hang its version of Troupe; unmount it and mount it again");
-        }
+      if (Stream.of(child.environment().getOrDefault("PATH", "").split(":", -1))
+          .takeWhile(entry -> !entry.equals("/usr/bin") && !entry.equals("/bin"))
+          .map(Path::of)
+          .filter(Path::isAbsolute)
+          .anyMatch(new MountSubtree(mount)::contains)) {
+        return Optional.of(
+            "its PATH leads into the mount, which would hang the takeover of its version;"
+                + " unmount it and mount it again");
       }
       return trial(words.subList(COMMAND_INDEX, words.size()), child);
     }
     return Optional.of("its supervisor process is gone; unmount it and mount it again");
   }
 
-  private static Optional<String> trial(List<String> command, ProcessInfo supervisor) throws IOException, InterruptedException {
+  private static Optional<String> trial(List<String> command, ProcessInfo supervisor)
+      throws IOException, InterruptedException {
     try (MemoryFile errors = MemoryFile.of("troupe-trial", new byte[0])) {
-      ProcessBuilder builder = new ProcessBuilder(command).directory(supervisor.workingDirectory().toFile())
-          .redirectOutput(ProcessBuilder.Redirect.DISCARD).redirectError(errors.path().toFile());
+      ProcessBuilder builder =
+          new ProcessBuilder(command)
+              .directory(supervisor.workingDirectory().toFile())
+              .redirectOutput(ProcessBuilder.Redirect.DISCARD)
+              .redirectError(errors.path().toFile());
       builder.environment().clear();
       builder.environment().putAll(supervisor.environment());
       builder.environment().remove("TROUPE_INHERITED");
@@ -99,11 +110,17 @@ final class LegacyRemount {
       } finally {
         trial.destroyForcibly();
       }
-      String cause = Files.readAllLines(errors.path()).reversed().stream().filter(line -> line.startsWith(ERROR_PREFIX)).findFirst()
-          .map(line -> line.substring(ERROR_PREFIX.length()))
-          .orElse("the new process has exited with status " + trial.exitValue());
-      // If the command still starts an earlier version, that checks its settings and tries to mount.
-      return trial.exitValue() == 0 || cause.contains("is mounted there already") ? Optional.empty() : Optional.of(cause);
+      String cause =
+          Files.readAllLines(errors.path()).reversed().stream()
+              .filter(line -> line.startsWith(ERROR_PREFIX))
+              .findFirst()
+              .map(line -> line.substring(ERROR_PREFIX.length()))
+              .orElse("the new process has exited with status " + trial.exitValue());
+      // If the command still starts an earlier version, that checks its settings and tries to
+      // mount.
+      return trial.exitValue() == 0 || cause.contains("is mounted there already")
+          ? Optional.empty()
+          : Optional.of(cause);
     }
   }
 }

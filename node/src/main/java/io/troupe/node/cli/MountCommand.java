@@ -1,25 +1,22 @@
 package io.troupe.node.cli;
 
-import java.util.ArrayList;
-import io.troupe.fuse.estate.Attempt;
-import java.time.Duration;
-import io.troupe.fuse.estate.MountSubtree;
-import io.troupe.fuse.Outage;
-import io.troupe.fuse.estate.Standby;
-import io.troupe.fuse.estate.Successor;
 import com.typesafe.config.Config;
-import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.FsException;
 import io.troupe.fuse.FuseMount;
 import io.troupe.fuse.FuseSettings;
+import io.troupe.fuse.Outage;
+import io.troupe.fuse.estate.Attempt;
 import io.troupe.fuse.estate.Inheritance;
+import io.troupe.fuse.estate.MountSubtree;
+import io.troupe.fuse.estate.Standby;
+import io.troupe.fuse.estate.Successor;
 import io.troupe.gateway.GatewaySettings;
 import io.troupe.gateway.fs.VolumeFileSystem;
-import io.troupe.node.config.Part;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -114,7 +111,8 @@ final class MountCommand implements Callable<Integer> {
     try {
       Path mountPoint = standby.mountPoint();
       Config config = loadSettings();
-      Optional<String> obstacle = MountRecovery.obstacle(new MountSubtree(mountPoint), command(), config);
+      Optional<String> obstacle =
+          MountRecovery.obstacle(new MountSubtree(mountPoint), command(), config);
       if (obstacle.isPresent()) {
         throw new CommandFailure(obstacle.get());
       }
@@ -129,7 +127,8 @@ final class MountCommand implements Callable<Integer> {
           return 0;
         }
         phases.finished("handover");
-        FuseMount mount = FuseMount.takeOver(fs, Inheritance.ofThisProcess().orElseThrow(), settings(config), successor);
+        FuseMount mount =
+            takeOver(troupe, fs, Inheritance.ofThisProcess().orElseThrow(), config, successor);
         phases.finished("recover");
         return serve(mount, false, Optional.empty());
       }
@@ -155,13 +154,13 @@ final class MountCommand implements Callable<Integer> {
       FuseMount mount;
       if (left.channels().isEmpty()) {
         System.err.printf(
-                  "troupe: the process that served the mount on %s has died. Linux before 6.9"
-                      + " cannot hand over a mount, so the volume is mounted again and programs must"
-                      + " reopen their files%n",
-                  directory);
+            "troupe: the process that served the mount on %s has died. Linux before 6.9"
+                + " cannot hand over a mount, so the volume is mounted again and programs must"
+                + " reopen their files%n",
+            directory);
         mount = mount(fs, config, mountPoint, Optional.empty());
       } else {
-        mount = FuseMount.takeOver(fs, left, settings(config), successor(mountPoint, config));
+        mount = takeOver(troupe, fs, left, config, successor(mountPoint, config));
       }
       phases.finished("recover");
       return serve(mount, false, Optional.empty());
@@ -170,12 +169,28 @@ final class MountCommand implements Callable<Integer> {
       if (attempt.isEmpty() || (e instanceof FsException f && f.errno() == Errno.ENOENT)) {
         throw e;
       }
-      System.err.printf("troupe: cannot take over %s yet: %s%n", mountPoint, Explanation.of(e).orElse(""));
+      System.err.printf(
+          "troupe: cannot take over %s yet: %s%n", mountPoint, Explanation.of(e).orElse(""));
       GatewaySettings gateway = GatewaySettings.of(config.getConfig("troupe.gateway"));
-      if (!gateway.isHard() && !left.channels().isEmpty() && attempt.get().sinceCrash().compareTo(gateway.metadataTimeout()) > 0) {
+      if (!gateway.isHard()
+          && !left.channels().isEmpty()
+          && attempt.get().sinceCrash().compareTo(gateway.metadataTimeout()) > 0) {
         Outage.failWaitingCalls(left);
       }
       return Attempt.TEMPORARY_FAILURE;
+    }
+  }
+
+  private FuseMount takeOver(
+      Outside troupe, VolumeFileSystem fs, Inheritance left, Config config, Successor successor)
+      throws IOException, InterruptedException {
+    try {
+      return FuseMount.takeOver(fs, left, settings(config), successor);
+    } catch (IOException | RuntimeException e) {
+      if (left.isMounted()) {
+        troupe.abandon(); // the next attempt needs the files and locks that this one has inherited
+      }
+      throw e;
     }
   }
 
@@ -188,43 +203,47 @@ final class MountCommand implements Callable<Integer> {
   }
 
   private Successor successor(Path mountPoint, Config config) throws IOException {
-    return MountRecovery.save(new MountSubtree(mountPoint), command(), config, Optional.ofNullable(TroupeCommand.of(parent).file), cluster.node);
+    return MountRecovery.save(
+        new MountSubtree(mountPoint),
+        command(),
+        config,
+        Optional.ofNullable(TroupeCommand.of(parent).file),
+        cluster.node);
   }
 
   private VolumeFileSystem open(Outside troupe, Config config) throws InterruptedException {
-      VolumeFileSystem fs =
-          troupe.await(troupe.client().openFileSystem(volume, consistency.value()));
-      Path backlogs = Path.of(config.getString("troupe.stream.directory"));
-      fs.keepBacklogsIn(
-          troupe.client().shelf(fs.volume(), backlogs), config.getBoolean("troupe.fuse.defer"));
-      fs.keepWritesIn(
-          troupe.client().journals(fs.volume(), backlogs),
-          config.getBoolean("troupe.fuse.write-back"));
+    VolumeFileSystem fs = troupe.await(troupe.client().openFileSystem(volume, consistency.value()));
+    Path backlogs = Path.of(config.getString("troupe.stream.directory"));
+    fs.keepBacklogsIn(
+        troupe.client().shelf(fs.volume(), backlogs), config.getBoolean("troupe.fuse.defer"));
+    fs.keepWritesIn(
+        troupe.client().journals(fs.volume(), backlogs),
+        config.getBoolean("troupe.fuse.write-back"));
     return fs;
   }
 
   /** Returns when the volume is unmounted. */
-  private int serve(FuseMount mount, boolean isFirst, Optional<BackgroundMount> daemon) throws IOException, InterruptedException {
+  private int serve(FuseMount mount, boolean isFirst, Optional<BackgroundMount> daemon)
+      throws IOException, InterruptedException {
     CountDownLatch end = new CountDownLatch(1);
     try (mount) {
-        var unused = mount.onUnmounted().thenRun(end::countDown);
-        Runtime.getRuntime()
-            .addShutdownHook(Thread.ofPlatform().unstarted(() -> stop(end, closed)));
-        String mounted =
-            String.format(
-                "Volume %s is mounted on %s%nStop with%s: kill %d%n",
-                volume,
-                mount.directory(),
-                !isFirst || daemon.isPresent() ? "" : " Ctrl-C, or",
-                ProcessHandle.current().pid());
-        System.out.print(mounted);
-        if (daemon.isPresent()) {
-          daemon.get().reportReady(mounted);
-        } else if (isFirst) {
-          Systemd.ofThisProcess().notifyReady("Mounted");
-        }
-        end.await();
+      var unused = mount.onUnmounted().thenRun(end::countDown);
+      Runtime.getRuntime().addShutdownHook(Thread.ofPlatform().unstarted(() -> stop(end, closed)));
+      String mounted =
+          String.format(
+              "Volume %s is mounted on %s%nStop with%s: kill %d%n",
+              volume,
+              mount.directory(),
+              !isFirst || daemon.isPresent() ? "" : " Ctrl-C, or",
+              ProcessHandle.current().pid());
+      System.out.print(mounted);
+      if (daemon.isPresent()) {
+        daemon.get().reportReady(mounted);
+      } else if (isFirst) {
+        Systemd.ofThisProcess().notifyReady("Mounted");
       }
+      end.await();
+    }
     return 0;
   }
 
@@ -235,12 +254,18 @@ final class MountCommand implements Callable<Integer> {
     boolean takeOver =
         config.getBoolean("troupe.fuse.take-over")
             && (daemon.isPresent() || !Systemd.ofThisProcess().preventsTakeOver());
-    Optional<String> obstacle = MountRecovery.obstacle(new MountSubtree(mountPoint), command(), config);
+    Optional<String> obstacle =
+        MountRecovery.obstacle(new MountSubtree(mountPoint), command(), config);
     if (takeOver && obstacle.isPresent()) {
       System.err.println("troupe: this mount will end with its process: " + obstacle.get());
     }
-    return FuseMount.mount(fs, directory, settings(config),
-        takeOver && obstacle.isEmpty() ? Optional.of(successor(mountPoint, config)) : Optional.empty(),
+    return FuseMount.mount(
+        fs,
+        directory,
+        settings(config),
+        takeOver && obstacle.isEmpty()
+            ? Optional.of(successor(mountPoint, config))
+            : Optional.empty(),
         () -> {
           if (daemon.isPresent()) {
             daemon.get().detach();
@@ -249,7 +274,8 @@ final class MountCommand implements Callable<Integer> {
   }
 
   /** The supervisor of an earlier version gives up after six attempts, so this process retries. */
-  private Outside reconnect(Config config, Inheritance left) throws IOException, InterruptedException {
+  private Outside reconnect(Config config, Inheritance left)
+      throws IOException, InterruptedException {
     while (true) {
       try {
         return Outside.connect(cluster, config);

@@ -1,31 +1,31 @@
 package io.troupe.node.cli;
 
-import java.util.ArrayList;
-import io.troupe.fuse.estate.Attempt;
-import io.troupe.sharding.ClusterNode;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigRenderOptions;
+import io.troupe.actors.security.KeyFile;
+import io.troupe.fuse.estate.Attempt;
+import io.troupe.fuse.estate.MountSubtree;
+import io.troupe.fuse.estate.Successor;
+import io.troupe.fuse.libc.MemoryFile;
 import io.troupe.node.config.Configuration;
 import io.troupe.node.config.ConfigurationException;
-import java.time.Duration;
-import java.nio.file.Files;
-import java.io.IOException;
-import io.troupe.actors.security.KeyFile;
-import java.util.List;
+import io.troupe.node.config.Part;
+import io.troupe.sharding.ClusterNode;
 import io.troupe.sharding.security.LocalNodes;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import java.util.Map;
-import io.troupe.fuse.libc.MemoryFile;
-import io.troupe.fuse.estate.MountSubtree;
-import java.util.Optional;
-import io.troupe.node.config.Part;
-import java.nio.file.Path;
-import java.nio.charset.StandardCharsets;
-import java.util.stream.Stream;
-import io.troupe.fuse.estate.Successor;
 
 /**
  * Saves in memory what a mount's next process needs after a crash: the settings that work, and any
@@ -45,7 +45,10 @@ final class MountRecovery {
 
   private MountRecovery() {}
 
-  /** The settings of this process. Every second attempt tries the files, in case the saved settings have stopped working. */
+  /**
+   * The settings of this process. Every second attempt tries the files, in case the saved settings
+   * have stopped working.
+   */
   static Config load(CommonOptions options, Optional<Attempt> attempt) {
     if (attempt.isEmpty()) {
       return checked(options.load(ConfigFactory.empty()));
@@ -68,7 +71,10 @@ final class MountRecovery {
   /** Names a file below the mount point without which no process can start. */
   static Optional<String> obstacle(MountSubtree mount, List<String> command, Config config) {
     return Stream.concat(
-            Stream.of(command.getFirst(), System.getProperty("java.home"), config.getString("troupe.stream.directory")),
+            Stream.of(
+                command.getFirst(),
+                System.getProperty("java.home"),
+                config.getString("troupe.stream.directory")),
             Stream.of(System.getProperty("java.class.path").split(":", -1)))
         .filter(path -> mount.contains(Path.of(path)))
         .findFirst()
@@ -80,23 +86,38 @@ final class MountRecovery {
    *
    * @param nodes as {@code --node}
    */
-  static Successor save(MountSubtree mount, List<String> command, Config config, Optional<Path> configFile, String nodes) throws IOException {
+  static Successor save(
+      MountSubtree mount,
+      List<String> command,
+      Config config,
+      Optional<Path> configFile,
+      String nodes)
+      throws IOException {
     Config saved = withLocalKey(mount, config, nodes);
     List<MemoryFile> files = new ArrayList<>();
     for (String key : List.of(KeyFile.KEY, KeyFile.AUTHORITIES, KeyFile.PASSWORD)) {
       Path path = Path.of(saved.getString(key));
       if (needsCopy(mount, path) && Files.isRegularFile(path)) {
-        LOG.warn("file={} event=key-copied hint=\"keep it outside the mount point, or it cannot be renewed\"", path);
+        LOG.warn(
+            "file={} event=key-copied hint=\"keep it outside the mount point, or it cannot be renewed\"",
+            path);
         files.add(MemoryFile.of("troupe-key", Files.readAllBytes(path)));
         saved = with(saved, key, files.getLast().path().toString());
       }
     }
-    boolean mayReread = files.isEmpty() && !saved.getString(LOCAL_NODES).equals(NO_DIRECTORY) && configFile.filter(mount::contains).isEmpty();
+    boolean mayReread =
+        files.isEmpty()
+            && !saved.getString(LOCAL_NODES).equals(NO_DIRECTORY)
+            && configFile.filter(mount::contains).isEmpty();
     files.add(MemoryFile.of("troupe-settings", overrides(saved).getBytes(StandardCharsets.UTF_8)));
-    Map<String, String> variables = Map.of(
-        SETTINGS_VARIABLE, files.getLast().path().toString(),
-        REREAD_VARIABLE, Boolean.toString(mayReread),
-        "JAVA_HOME", System.getProperty("java.home"));
+    Map<String, String> variables =
+        Map.of(
+            SETTINGS_VARIABLE,
+            files.getLast().path().toString(),
+            REREAD_VARIABLE,
+            Boolean.toString(mayReread),
+            "JAVA_HOME",
+            System.getProperty("java.home"));
     return new Successor(command, variables, files, START_LIMIT);
   }
 
@@ -106,8 +127,12 @@ final class MountRecovery {
 
   /** Names the key of a local node, if the search for it would enter the mount. */
   private static Config withLocalKey(MountSubtree mount, Config config, String nodes) {
-    Config found = LocalNodes.complete(config, Stream.of(nodes.split(",", -1)).map(String::strip).map(ClusterNode::hostPort).toList());
-    return LocalNodes.places(config).stream().anyMatch(mount::contains) || needsCopy(mount, Path.of(found.getString(KeyFile.KEY)))
+    Config found =
+        LocalNodes.complete(
+            config,
+            Stream.of(nodes.split(",", -1)).map(String::strip).map(ClusterNode::hostPort).toList());
+    return LocalNodes.places(config).stream().anyMatch(mount::contains)
+            || needsCopy(mount, Path.of(found.getString(KeyFile.KEY)))
         ? with(found, LOCAL_NODES, NO_DIRECTORY)
         : config;
   }
@@ -123,7 +148,9 @@ final class MountRecovery {
     for (var entry : config.entrySet()) {
       String key = entry.getKey();
       // Keys outside the known sections are variables of the user's file, and are resolved by now.
-      if (defaults.hasPath(key) ? !defaults.getValue(key).equals(entry.getValue()) : defaults.root().containsKey(key.split("\\.", 2)[0])) {
+      if (defaults.hasPath(key)
+          ? !defaults.getValue(key).equals(entry.getValue())
+          : defaults.root().containsKey(key.split("\\.", 2)[0])) {
         overrides = overrides.withValue(key, entry.getValue());
       }
     }

@@ -19,6 +19,7 @@ final class Outside implements AutoCloseable {
 
   private final TroupeAdmin admin;
   private final Optional<TroupeClient> client;
+  private boolean isAbandoned;
 
   private Outside(TroupeAdmin admin, Optional<TroupeClient> client) {
     this.admin = admin;
@@ -83,8 +84,16 @@ final class Outside implements AutoCloseable {
     }
   }
 
+  /** Leaves the session and its open files to another process: {@link #close} will do nothing. */
+  void abandon() {
+    isAbandoned = true;
+  }
+
   @Override
   public void close() {
+    if (isAbandoned) {
+      return;
+    }
     client.ifPresentOrElse(TroupeClient::close, admin::close);
   }
 }

@@ -1,12 +1,12 @@
 package io.troupe.node.cli;
 
-import java.util.stream.Collectors;
-import java.nio.file.Files;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
-import java.nio.file.Path;
-import java.nio.charset.StandardCharsets;
+import java.util.stream.Collectors;
 
 /** What proc(5) shows of a process. {@link ProcessHandle.Info} truncates long command lines. */
 record ProcessInfo(Path directory) {
@@ -19,7 +19,9 @@ record ProcessInfo(Path directory) {
   }
 
   Map<String, String> environment() throws IOException {
-    return strings("environ").stream().map(entry -> entry.split("=", 2)).filter(pair -> pair.length == 2)
+    return strings("environ").stream()
+        .map(entry -> entry.split("=", 2))
+        .filter(pair -> pair.length == 2)
         .collect(Collectors.toMap(pair -> pair[0], pair -> pair[1], (first, second) -> first));
   }
 

@@ -1,11 +1,10 @@
 package io.troupe.node.cli;
 
-import java.util.Map;
 import io.troupe.fuse.estate.RemountRequests;
 import io.troupe.fuse.estate.Server;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
@@ -40,7 +39,10 @@ final class RemountCommand implements Callable<Integer> {
                 + " 6.9 or later)");
     Optional<String> failure;
     try {
-      failure = RemountRequests.areSupportedBy(mount) ? RemountRequests.send(mount, before) : LegacyRemount.run(mount, before);
+      failure =
+          RemountRequests.areSupportedBy(mount)
+              ? RemountRequests.send(mount, before)
+              : LegacyRemount.run(mount, before);
     } catch (IOException e) {
       failure = Optional.of(Explanation.of(e).orElse(e.toString()) + "; see the mount's log");
     }

@@ -1,15 +1,17 @@
 package io.troupe.node.cli;
 
 import io.troupe.fuse.estate.Attempt;
-import java.time.Duration;
 import java.io.IOException;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 import java.lang.management.ManagementFactory;
+import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
-/** Logs how long each phase of a takeover took, and the total since the crash or the remount began. */
+/**
+ * Logs how long each phase of a takeover took, and the total since the crash or the remount began.
+ */
 final class TakeOverPhases {
   private static final Logger LOG = LoggerFactory.getLogger(TakeOverPhases.class);
 
@@ -27,7 +29,12 @@ final class TakeOverPhases {
 
   void finished(String phase) {
     long total = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - beginNanos);
-      LOG.info("event=takeover attempt={} phase={} took={}ms total={}ms", attempt, phase, total - lastMillis, total);
+    LOG.info(
+        "event=takeover attempt={} phase={} took={}ms total={}ms",
+        attempt,
+        phase,
+        total - lastMillis,
+        total);
     lastMillis = total;
   }
 }

@@ -1,21 +1,22 @@
 package io.troupe.node.it;
 
-import java.time.Duration;
-import io.troupe.testkit.Eventually;
-import java.nio.file.Files;
-import java.io.IOException;
-import java.util.List;
-import io.troupe.testkit.LongTest;
-import java.nio.file.Path;
-import io.troupe.testkit.Prerequisite;
-import io.troupe.testkit.Requires;
-import io.troupe.fuse.estate.Server;
-import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.api.io.TempDir;
-import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.Timeout;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import io.troupe.fuse.estate.Server;
+import io.troupe.testkit.Eventually;
+import io.troupe.testkit.LongTest;
+import io.troupe.testkit.Prerequisite;
+import io.troupe.testkit.Requires;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
 
 /** A mount that covers its own home directory and configuration dies together with its node. */
 @RequiresMount
@@ -28,36 +29,76 @@ final class TakeOverOutageTest {
   @Test
   void callsFailUntilTheNodeReturnsAndFsyncReportsTheLoss() throws IOException {
     Path mount = Files.createDirectory(dir.resolve("home"));
-    Path config = Files.writeString(mount.resolve("mount.conf"), "troupe.gateway { unsynced-memory = 0, metadata-timeout = 10s }");
+    Path config =
+        Files.writeString(
+            mount.resolve("mount.conf"),
+            "troupe.gateway { unsynced-memory = 0, metadata-timeout = 10s }");
+    Path nodeMount = Files.createDirectory(dir.resolve("of-node"));
     String port = Integer.toString(FreePort.find());
-    List<String> up = List.of("up", "--port", port, "--data", dir.resolve("data").toString());
-    List<String> environment = List.of("HOME=" + mount, "XDG_CONFIG_HOME=" + mount + "/.config", "PATH=" + mount + "/bin:/usr/bin:/bin");
+    List<String> up =
+        List.of(
+            "up",
+            "--mount",
+            nodeMount.toString(),
+            "--port",
+            port,
+            "--data",
+            dir.resolve("data").toString());
+    List<String> environment =
+        List.of(
+            "HOME=" + mount,
+            "XDG_CONFIG_HOME=" + mount + "/.config",
+            "PATH=" + mount + "/bin:/usr/bin:/bin");
     try (TroupeProcess node = TroupeProcess.start("Stop with", up);
-        TroupeProcess _ = TroupeProcess.startWith(environment, "Stop with",
-            List.of("mount", "home", mount.toString(), "--node", "127.0.0.1:" + port, "--config", config.toString()))) {
-      assumeTrue(Shell.attempt(mount, "getfattr -n user." + Server.ATTRIBUTE + " .").status() == 0, "needs Linux 6.9");
+        TroupeProcess _ =
+            TroupeProcess.startWith(
+                environment,
+                "Stop with",
+                List.of(
+                    "mount",
+                    "home",
+                    mount.toString(),
+                    "--node",
+                    "127.0.0.1:" + port,
+                    "--config",
+                    config.toString()))) {
+      assumeTrue(
+          Shell.attempt(mount, "getfattr -n user." + Server.ATTRIBUTE + " .").status() == 0,
+          "needs Linux 6.9");
       // Another process holds the file: each child of this JVM would flush an inherited descriptor.
-      Process writer = new ProcessBuilder("dd", "of=" + mount.resolve("f"), "bs=4k", "conv=fsync").start();
+      Process writer =
+          new ProcessBuilder("dd", "of=" + mount.resolve("f"), "bs=4k", "conv=fsync").start();
       try {
         writer.getOutputStream().write('x');
         writer.getOutputStream().flush();
-        Eventually.holds("the write has returned", Duration.ofMinutes(1), () -> mount.resolve("f").toFile().length() == 1);
+        Eventually.holds(
+            "the write has returned",
+            Duration.ofMinutes(1),
+            () -> mount.resolve("f").toFile().length() == 1);
         Shell.run(dir, "sync " + mount);
         ProcessHandle.of(Server.of(mount).pid()).orElseThrow().destroyForcibly();
         node.kill();
 
-        assertThat(Shell.attempt(dir, "LC_ALL=C mkdir home/d 2>&1 | grep 'Input/output error'").status()).isZero();
+        assertThat(
+                Shell.attempt(dir, "LC_ALL=C mkdir home/d 2>&1 | grep 'Input/output error'")
+                    .status())
+            .isZero();
 
         try (TroupeProcess _ = TroupeProcess.start("Stop with", up)) {
-          Eventually.holds("the mount is served", Duration.ofMinutes(3), () -> mount.resolve("d").toFile().mkdir());
+          Eventually.holds(
+              "the mount is served",
+              Duration.ofMinutes(3),
+              () -> mount.resolve("d").toFile().mkdir());
           writer.getOutputStream().close();
-          assertThat(new String(writer.getErrorStream().readAllBytes(), StandardCharsets.UTF_8)).contains("fsync");
+          assertThat(new String(writer.getErrorStream().readAllBytes(), StandardCharsets.UTF_8))
+              .contains("fsync");
         }
       } finally {
         writer.destroyForcibly();
       }
     } finally {
       TroupeProcess.detach(mount);
+      TroupeProcess.detach(nodeMount);
     }
   }
 }

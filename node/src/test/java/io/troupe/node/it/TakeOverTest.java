@@ -160,7 +160,8 @@ final class TakeOverTest {
   void aTypingErrorInTheConfigurationEndsNoMount() throws IOException {
     Server before = Server.of(mount);
     configure("troupe.fuse.request = 32");
-    try (TroupeProcess remount = TroupeProcess.start("troupe: ", List.of("remount", mount.toString()))) {
+    try (TroupeProcess remount =
+        TroupeProcess.start("troupe: ", List.of("remount", mount.toString()))) {
       assertThat(remount.readyLine()).contains("cannot remount", "troupe.fuse.request");
       assertThat(Server.of(mount)).isEqualTo(before);
 
@@ -172,11 +173,13 @@ final class TakeOverTest {
 
   @Test
   void removedDirectoriesAndFifosStayOpen() throws IOException {
-    String script = """
+    String script =
+        """
         mkdir %1$s/gone; mkfifo %1$s/fifo; exec 3<%1$s/gone 4<>%1$s/fifo; rm -r %1$s/gone %1$s/fifo
         kill -9 %2$d
         LC_ALL=C stat --cached=never -Lc '%%F %%h' /dev/fd/3 /dev/fd/4
-        """.formatted(mount, Server.of(mount).pid());
+        """
+            .formatted(mount, Server.of(mount).pid());
 
     assertThat(Shell.run(outside, script)).isEqualTo("directory 0\nfifo 0\n");
   }
@@ -188,7 +191,8 @@ final class TakeOverTest {
 
     keeper.destroyForcibly();
 
-    Eventually.holds("another supervisor runs", LIMIT, () -> server.children().anyMatch(c -> !c.equals(keeper)));
+    Eventually.holds(
+        "another supervisor runs", LIMIT, () -> server.children().anyMatch(c -> !c.equals(keeper)));
     kill();
   }
 

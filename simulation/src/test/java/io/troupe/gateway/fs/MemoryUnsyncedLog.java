@@ -1,8 +1,8 @@
 package io.troupe.gateway.fs;
 
+import io.troupe.gateway.succession.UnsyncedLog;
 import java.util.Map;
 import java.util.TreeMap;
-import io.troupe.gateway.succession.UnsyncedLog;
 
 /** The log of a {@link SimMount}; it outlives the mount's processes. */
 final class MemoryUnsyncedLog implements UnsyncedLog {
