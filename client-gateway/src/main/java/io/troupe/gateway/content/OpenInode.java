@@ -223,6 +223,12 @@ public final class OpenInode {
     return content.losses();
   }
 
+  /** As in Linux, a new handle gets the error for a loss that no program has seen yet. */
+  public int lossesKnownAtOpen() {
+    int losses = losses();
+    return content.logged().hasUnreportedLoss() ? losses - 1 : losses;
+  }
+
   /** A program has received an error for so many {@link #losses}. */
   public void lossesReported(int losses, boolean toAllHandles) {
     content.logged().reported(losses, toAllHandles);

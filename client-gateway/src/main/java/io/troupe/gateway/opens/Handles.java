@@ -51,7 +51,7 @@ public final class Handles {
 
     Handle(OpenInode file) {
       this.file = file;
-      this.told = file.losses();
+      this.told = file.lossesKnownAtOpen();
       this.delivered = told;
     }
   }
