@@ -1,5 +1,7 @@
 package io.troupe.node;
 
+import com.typesafe.config.ConfigFactory;
+import io.troupe.actors.serialization.KryoSerializer;
 import io.troupe.node.cli.TroupeCommand;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
@@ -23,10 +25,19 @@ public final class Main {
     }
     // No option has these types, and picocli would load their converters by reflection.
     System.setProperty("picocli.converters.excludes", "java.sql.*,java.time.*");
+    if (args.length > 0 && args[0].equals("mount")) {
+      Thread.ofPlatform().daemon().name("load-client").start(Main::loadClient);
+    }
     // One thread sets logging up, before many begin to log.
     Logger log = LoggerFactory.getLogger(Main.class);
     Thread.setDefaultUncaughtExceptionHandler((thread, why) -> ended(log, thread, why));
     System.exit(TroupeCommand.run(args));
+  }
+
+  /** Programs wait while a takeover starts, so this work overlaps with parsing the options. */
+  private static void loadClient() {
+    var unusedDefaults = ConfigFactory.defaultReference();
+    var unusedSerializer = KryoSerializer.withoutActorSystem();
   }
 
   /**
