@@ -106,6 +106,11 @@ public final class RefusedChanges {
     return unreported.contains(inode);
   }
 
+  /** The existing inodes for which {@link #isUnreported} holds. */
+  public synchronized List<Long> unreportedInodes() {
+    return unreported.stream().filter(inode -> !neverCreated.contains(inode)).toList();
+  }
+
   /** As {@link #isUnreported}, for an fsync that reports them now. */
   public synchronized boolean report(long inode) {
     return unreported.remove(inode);

@@ -105,6 +105,16 @@ public final class Flush {
     }
   }
 
+  /** Makes the next fsync of the inode fail, also in the mount's next process. */
+  public void addLoss(FileId inode) {
+    leftovers.addLoss(inode);
+  }
+
+  /** Whether this fsync of a directory has to report an {@link #addLoss}. */
+  public boolean takeLoss(FileId directory) {
+    return leftovers.takeLoss(directory);
+  }
+
   /** A regular file that this client did not have open. */
   public OpenInode opened(FileId file, FileDescription d) {
     return new OpenInode(file, d, leftovers, new OfFile(mrc, file.inode()), rules);

@@ -216,8 +216,7 @@ record ContentCalls(
             .thenApply(r -> files.withLosses(handle, open.withWriteError(r), false, memo));
   }
 
-  CompletionStage<Result<Done>> fsync(long handle, Flushing how) {
-    Memo memo = Memo.ofCall();
+  CompletionStage<Result<Done>> fsync(long handle, Flushing how, Memo memo) {
     OpenInode open = files.ofHandle(handle);
     return open == null
         ? badHandle(handle)

@@ -7,6 +7,7 @@ import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
 import io.troupe.actors.locks.Lock;
@@ -184,7 +185,12 @@ record TakeOver(
             data ->
                 partitions
                     .ask(mrc::sync)
-                    .thenApply(metadata -> metadata instanceof Result.Failed<?> f ? f.as() : data));
+                    .thenApply(metadata -> metadata instanceof Result.Failed<?> f ? f.<Done>as() : data))
+        .whenComplete((result, failure) -> logRefusals());
+  }
+
+  private void logRefusals() {
+    backlogs.refused().unreportedInodes().forEach(i -> flush.addLoss(new FileId(volume, i)));
   }
 
   @Override

@@ -28,6 +28,7 @@ import io.troupe.actors.volume.XattrMode;
 import io.troupe.gateway.backlog.BacklogShelf;
 import io.troupe.gateway.backlog.Backlogs;
 import io.troupe.gateway.backlog.ChangeCalls;
+import io.troupe.gateway.backlog.RefusedChanges;
 import io.troupe.gateway.backlog.HeldReads;
 import io.troupe.gateway.content.Drain;
 import io.troupe.gateway.content.FileContent;
@@ -809,15 +810,18 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
 
   @Override
   public CompletionStage<Result<Done>> fsync(long handle) {
-    return fence
-        .ofHandle(handle, () -> calls.fsync(handle, Flushing.FSYNC))
-        .thenApply(r -> refusals.fileSynced(handle, r));
+    return syncFile(handle, Flushing.FSYNC);
   }
 
   @Override
   public CompletionStage<Result<Done>> fdatasync(long handle) {
+    return syncFile(handle, Flushing.DATASYNC);
+  }
+
+  private CompletionStage<Result<Done>> syncFile(long handle, Flushing how) {
+    Memo memo = Memo.ofCall(); // the fence may continue on another thread
     return fence
-        .ofHandle(handle, () -> calls.fsync(handle, Flushing.DATASYNC))
+        .ofHandle(handle, () -> calls.fsync(handle, how, memo))
         .thenApply(r -> refusals.fileSynced(handle, r));
   }
 
@@ -831,6 +835,8 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
                 result.equals(Result.ok(false))
                     ? mrc.sync(partition)
                     : CompletableFuture.completedFuture(result.map(isSynced -> Done.DONE)))
+        .thenApply(
+            r -> flush.takeLoss(new FileId(volume, inode)) ? RefusedChanges.<Done>error(inode) : r)
         .thenApply(r -> refusals.inodeSynced(inode, r));
   }
 

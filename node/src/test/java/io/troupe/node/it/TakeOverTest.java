@@ -122,6 +122,12 @@ final class TakeOverTest {
       kill();
 
       assertThat(other.resolve("untold")).hasContent("no MRC has heard of this");
+      assertThat(there.tryLock(5, 1, true)).isNull();
+      Server before = Server.of(mount);
+
+      assertThat(TroupeCommand.run("remount", mount.toString())).isZero();
+
+      assertThat(Server.of(mount)).isNotEqualTo(before);
       assertThat(read(nameless)).isEqualTo("without a name");
       assertThat(there.tryLock(5, 1, true)).isNull();
       lock.release();
@@ -147,13 +153,8 @@ final class TakeOverTest {
   }
 
   @Test
-  void remountHasAnotherProcessServe() throws IOException {
-    Server before = Server.of(mount);
-
-    assertThat(TroupeCommand.run("remount", mount.toString())).isZero();
-
-    assertThat(Server.of(mount)).isNotEqualTo(before);
-    assertThat(TroupeCommand.run("remount", other.toString())).as("that of a node").isOne();
+  void theMountOfANodeCannotBeRemounted() {
+    assertThat(TroupeCommand.run("remount", other.toString())).isOne();
   }
 
   @Test

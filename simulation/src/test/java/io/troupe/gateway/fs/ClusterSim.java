@@ -95,7 +95,6 @@ final class ClusterSim implements SimMrc.Cluster, SimOsd.Events {
     this.events = new SimEvents(seed);
     this.rules = rules;
     this.scenario = draw.apply(events);
-    // Only a journal that has room tells the next process of a mount which writes are unsynced.
     this.promises = new Promises(events);
     this.mrcLink = new SimLink(events);
     Random disks = new Random(events.random.nextLong());

@@ -120,11 +120,31 @@ final class SessionSimTest {
     assertFails(Errno.EIO, run.await(mine.fsync()));
     assertFails(Errno.EIO, run.await(mine.read()));
 
+    var unused = run.call(run.first, fs -> fs.flush(mine.handle)); // close(2) gets the last error
     run.await(mine.close());
     SessionRun.File again = run.open(run.first);
     again.tryLock(0).orThrow();
     assertThat(run.await(again.read())).isEqualTo(Result.ok(1));
     again.store(4);
+  }
+
+  @Test
+  void attemptsThatDieDuringATakeoverKeepTheSession() {
+    mine.tryLock(0).orThrow();
+    var waiting = run.open(run.second).lock(0, true);
+    unlink();
+    run.pass(1);
+
+    for (int i = 0; i < 30; i++) { // each attempt lives longer than the one before
+      run.cluster.events.after(
+          Duration.ofNanos(50_000L * i * i * i), () -> run.first.killFor(Duration.ZERO));
+    }
+    run.pass(100);
+
+    assertThat(waiting).isNotDone();
+    assertThat(run.await(mine.read())).isEqualTo(Result.ok(1));
+    run.await(mine.unlock());
+    run.await(waiting).orThrow();
   }
 
   @Test

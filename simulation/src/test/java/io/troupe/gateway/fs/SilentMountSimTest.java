@@ -173,6 +173,19 @@ final class SilentMountSimTest {
   }
 
   @Test
+  void aRefusalIsReportedAfterARemount() {
+    silent.link.cutUntil(in(40));
+    create(active, LOCK).orThrow();
+    pass(20);
+
+    call(silent, fs -> fs.succession().orElseThrow().flushBuffers()).orThrow();
+    silent.kill(1);
+
+    assertFails(Errno.EIO, call(silent, fs -> fs.fsyncDirectory(directory)));
+    call(silent, fs -> fs.fsyncDirectory(directory)).orThrow();
+  }
+
+  @Test
   void theLoserDoesNotRemoveTheWinnersLockFile() {
     silent.link.cutUntil(in(40));
     create(active, LOCK).orThrow();
