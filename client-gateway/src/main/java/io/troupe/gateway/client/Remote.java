@@ -42,6 +42,7 @@ final class Remote implements AutoCloseable {
   private static final Duration CONNECT_ROUND = Duration.ofSeconds(10);
 
   private static final int REQUESTS_PER_ROUND = 10;
+  private static final String EXTENSIONS = "pekko.library-extensions";
 
   private final Entrances entrances;
   private final ClientKey key;
@@ -56,7 +57,7 @@ final class Remote implements AutoCloseable {
     this.system = hasSessions ? Optional.of(localSystem(key)) : Optional.empty();
     LinkContext context =
         system.isPresent()
-            ? new LinkContext.OfSystem(system.get())
+            ? new LinkContext.OfSystem(system.get(), key.config())
             : new LinkContext.Standalone(
                 key.security(), KryoSerializer.withoutActorSystem(), key.config());
     NewestView view = new NewestView();
@@ -72,8 +73,14 @@ final class Remote implements AutoCloseable {
   }
 
   private static ActorSystem<?> localSystem(ClientKey key) {
+    // A local system needs neither, and a mount's takeover would wait for them to load.
+    List<String> extensions =
+        key.config().getStringList(EXTENSIONS).stream()
+            .filter(e -> !e.contains("SerializationExtension") && !e.contains("SystemMaterializer"))
+            .toList();
     Config local =
-        ConfigFactory.parseMap(Map.of("pekko.actor.provider", "local")).withFallback(key.config());
+        ConfigFactory.parseMap(Map.of("pekko.actor.provider", "local", EXTENSIONS, extensions))
+            .withFallback(key.config());
     return ActorSystem.create(
         SpawnProtocol.create(), ClusterNode.SYSTEM, Artery.setup(local, key.security()));
   }

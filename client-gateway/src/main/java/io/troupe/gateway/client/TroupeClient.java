@@ -519,7 +519,9 @@ public final class TroupeClient implements AutoCloseable {
   /** For {@link VolumeFileSystem#keepBacklogsIn}: files in a local directory. */
   public BacklogShelf shelf(VolumeId volume, Path directory) {
     return new BacklogDirectory(
-        directory, BacklogDirectory.idFor(volume, cluster.grant()), KryoSerializer.of(system));
+        directory,
+        BacklogDirectory.idFor(volume, cluster.grant()),
+        outside.map(o -> o.links().serializer()).orElseGet(() -> KryoSerializer.of(system)));
   }
 
   /** For {@link VolumeFileSystem#keepWritesIn}: files in a local directory. */

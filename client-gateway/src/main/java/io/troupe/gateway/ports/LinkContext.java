@@ -13,6 +13,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.apache.pekko.actor.Cancellable;
+import org.apache.pekko.actor.ExtendedActorSystem;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.slf4j.LoggerFactory;
 
@@ -47,20 +48,16 @@ public sealed interface LinkContext {
   }
 
   /** For a client that has an ActorSystem. */
-  record OfSystem(ActorSystem<?> system) implements LinkContext {
+  record OfSystem(ActorSystem<?> system, KryoSerializer serializer, Config config)
+      implements LinkContext {
+    /** Creates its own serializer, because Pekko's lookup would load all the others too. */
+    public OfSystem(ActorSystem<?> system, Config config) {
+      this(system, new KryoSerializer((ExtendedActorSystem) system.classicSystem()), config);
+    }
+
     @Override
     public Security security() {
       return Security.of(system);
-    }
-
-    @Override
-    public KryoSerializer serializer() {
-      return KryoSerializer.of(system);
-    }
-
-    @Override
-    public Config config() {
-      return system.settings().config();
     }
 
     @Override

@@ -101,6 +101,10 @@ public final class NodeLinks {
     return clock;
   }
 
+  public KryoSerializer serializer() {
+    return serializer;
+  }
+
   Leaders leaders() {
     return leaders;
   }

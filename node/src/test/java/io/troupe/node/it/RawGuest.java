@@ -64,7 +64,10 @@ final class RawGuest implements AutoCloseable {
     NewestView view = new NewestView();
     port =
         new OutsidePort(
-            new NodeLinks(new LinkContext.OfSystem(system), view::get, new Entrances(node)),
+            new NodeLinks(
+                new LinkContext.OfSystem(system, system.settings().config()),
+                view::get,
+                new Entrances(node)),
             view,
             security.grant(),
             LIMIT,
