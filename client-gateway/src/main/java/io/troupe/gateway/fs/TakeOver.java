@@ -185,7 +185,8 @@ record TakeOver(
             data ->
                 partitions
                     .ask(mrc::sync)
-                    .thenApply(metadata -> metadata instanceof Result.Failed<?> f ? f.<Done>as() : data))
+                    .thenApply(
+                        metadata -> metadata instanceof Result.Failed<?> f ? f.<Done>as() : data))
         .whenComplete((result, failure) -> logRefusals());
   }
 
