@@ -316,6 +316,8 @@ public sealed interface VolumeCommand {
    * @param heard numbers of {@link Recall}s
    * @param done likewise
    * @param handsOver it is at work on a recall: what it has deferred is on its way
+   * @param releasedClaims it no longer uses the {@link Claim}s up to this number, and has flushed
+   *     all changes that it made under them; 0 for none
    */
   record RenewTerm(
       long holder,
@@ -325,11 +327,25 @@ public sealed interface VolumeCommand {
       List<Long> heard,
       List<Long> done,
       boolean handsOver,
-      ActorRef<Result<Term>> replyTo)
+      ActorRef<Result<Term>> replyTo,
+      @Added long releasedClaims)
       implements Asked {
     public RenewTerm {
       heard = List.copyOf(heard);
       done = List.copyOf(done);
+    }
+
+    /** Releases no claims. */
+    public RenewTerm(
+        long holder,
+        long number,
+        ActorRef<SessionEvent> session,
+        int most,
+        List<Long> heard,
+        List<Long> done,
+        boolean handsOver,
+        ActorRef<Result<Term>> replyTo) {
+      this(holder, number, session, most, heard, done, handsOver, replyTo, 0);
     }
   }
 
@@ -351,8 +367,11 @@ public sealed interface VolumeCommand {
    * them has the holder hand over first. It gets those that nobody else holds anything of.
    *
    * @param inodes at most {@link #MAX_CLAIMED}
+   * @param number larger with each that the holder sends; 0 from older clients
    */
-  record Claim(long holder, List<Long> inodes, ActorRef<Result<Claimed>> replyTo) implements Asked {
+  record Claim(
+      long holder, List<Long> inodes, ActorRef<Result<Claimed>> replyTo, @Added long number)
+      implements Asked {
     public Claim {
       inodes = List.copyOf(inodes);
     }

@@ -294,6 +294,7 @@ public final class Holder implements Delegations {
               .filter(backlog);
       if (change.isPresent()) {
         cache.deferred(change.get());
+        terms.orElseThrow().claims(partition).used(around.timer().nanos());
         reach.deferred();
         changes.incrementAndGet();
         return new Deferral.Made(change.get());
@@ -315,14 +316,19 @@ public final class Holder implements Delegations {
             .limit(VolumeCommand.MAX_CLAIMED)
             .toList();
     OptionalLong stamp = asks(partition);
+    long number = terms.orElseThrow().nextClaim(partition.number());
     CompletionStage<Result<Claimed>> answer =
-        around.cluster().askVolume(partition, r -> new VolumeCommand.Claim(id(), inodes, r));
+        around
+            .cluster()
+            .askVolume(partition, r -> new VolumeCommand.Claim(id(), inodes, r, number));
     return answer.thenApply(
         result -> {
           List<Attributes> given =
               result instanceof Result.Ok<Claimed>(Claimed c) ? c.inodes() : List.of();
           synchronized (cache) {
-            stamp.ifPresent(s -> cache.claimed(partition.number(), s, given));
+            if (terms.orElseThrow().claims(partition.number()).accepts(number)) {
+              stamp.ifPresent(s -> cache.claimed(partition.number(), s, given));
+            }
             share(
                 wanted.inodes().stream()
                     .filter(i -> given.stream().noneMatch(a -> a.inode() == i))

@@ -25,6 +25,8 @@ final class TermKept {
   long usedNanos;
   boolean isKeptUp;
 
+  final ClaimUse claims = new ClaimUse();
+
   /** Recalls that are being carried out, or whose answer the MRC may not have. */
   final Set<Long> taken = new HashSet<>();
 

@@ -88,6 +88,19 @@ final class Terms {
     return of(partition).tenure;
   }
 
+  /** To be used under the monitor. */
+  ClaimUse claims(int partition) {
+    return of(partition).claims;
+  }
+
+  /** Returns the number for a new claim request. */
+  long nextClaim(int partition) {
+    synchronized (cache) {
+      claims(partition).requested(++questions, now());
+      return questions;
+    }
+  }
+
   /** The partition is asked something; whether there is a term with it. */
   boolean use(int partition) {
     synchronized (cache) {
@@ -133,9 +146,11 @@ final class Terms {
     long number;
     List<Long> heard;
     List<Long> done;
-    boolean isRecalled;
+    boolean handsOver;
+    long releasedClaims;
     long nanos = now();
     long millis = around.clock().millis();
+    boolean hasBacklog = around.writes().behind().contains(partition);
     synchronized (cache) {
       if (ended) {
         return;
@@ -145,9 +160,12 @@ final class Terms {
       number = ++questions;
       heard = List.copyOf(term.heard);
       done = List.copyOf(term.done);
-      isRecalled = !term.taken.isEmpty();
+      handsOver = hasBacklog && !term.taken.isEmpty();
+      if (term.claims.releaseIfIdle(nanos, hasBacklog)) {
+        cache.dropClaims(partition);
+      }
+      releasedClaims = term.claims.released();
     }
-    boolean handsOver = isRecalled && around.writes().behind().contains(partition);
     CompletionStage<Result<Term>> asked =
         around
             .cluster()
@@ -162,7 +180,8 @@ final class Terms {
                         heard,
                         done,
                         handsOver,
-                        r));
+                        r,
+                        releasedClaims));
     var unused =
         asked.thenAccept(
             answer -> {

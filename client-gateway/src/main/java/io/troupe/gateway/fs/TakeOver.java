@@ -74,7 +74,7 @@ record TakeOver(
   /** After that the locks of a dead process without a durable session are gone anyway. */
   private static final Duration TELL_LIMIT = Duration.ofSeconds(10);
 
-  /** The MRC counts a term in ticks of this length. */
+  /** Older MRCs count a term in ticks of this length. */
   private static final Duration TERM_MARGIN = Duration.ofMillis(250);
 
   private static final Duration LOCK_POLL = Duration.ofMillis(2);

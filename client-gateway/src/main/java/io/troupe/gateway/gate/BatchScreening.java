@@ -44,7 +44,9 @@ record BatchScreening(Lookout lookout) {
     return Steps.then(
         look(asked),
         failures ->
-            Steps.ok(new VolumeCommand.Claim(c.holder(), reachable(asked, failures), c.replyTo())));
+            Steps.ok(
+                new VolumeCommand.Claim(
+                    c.holder(), reachable(asked, failures), c.replyTo(), c.number())));
   }
 
   CompletionStage<Result<VolumeCommand>> screen(VolumeCommand.Reserve c) {

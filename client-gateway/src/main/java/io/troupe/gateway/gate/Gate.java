@@ -9,15 +9,12 @@ import io.troupe.gateway.relay.SessionNews;
 import io.troupe.sharding.Entities;
 import io.troupe.sharding.Registry;
 import io.troupe.sharding.security.Signer;
-import java.time.Duration;
 import java.util.function.Consumer;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.ActorSystem;
 
 /** A node's gate: what all client connections share. Thread-safe. */
 public final class Gate implements DirectRequests.Guests {
-  private static final Duration TICK = Duration.ofSeconds(1);
-
   private final ActorSystem<?> system;
   private final Entities entities;
   private final Signer signer;
@@ -37,8 +34,8 @@ public final class Gate implements DirectRequests.Guests {
     system
         .scheduler()
         .scheduleWithFixedDelay(
-            TICK,
-            TICK,
+            GuestSessions.TICK,
+            GuestSessions.TICK,
             () -> Guarded.run("sessions", gate.sessions::tick),
             system.executionContext());
     return gate;

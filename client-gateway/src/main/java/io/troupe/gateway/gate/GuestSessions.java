@@ -3,8 +3,10 @@ package io.troupe.gateway.gate;
 import io.troupe.actors.security.Bearer;
 import io.troupe.actors.serialization.SerializationException;
 import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.time.TickClock;
 import io.troupe.gateway.relay.RelayCommand;
 import io.troupe.gateway.relay.SessionNews;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -33,10 +35,9 @@ import org.slf4j.LoggerFactory;
 final class GuestSessions {
   private static final Logger LOG = LoggerFactory.getLogger(GuestSessions.class);
 
-  /**
-   * Seconds; as long as other clients are waited for. Counted in ticks, since a node may stand
-   * still.
-   */
+  static final Duration TICK = Duration.ofSeconds(1);
+
+  /** Seconds; as long as other clients are waited for. */
   private static final int PATIENCE = 10;
 
   private static final int MOST_OF_A_KEY = 4_096;
@@ -48,7 +49,7 @@ final class GuestSessions {
     final String bearer;
     final ActorRef<Object> actor;
     volatile Consumer<SessionNews> tell;
-    int silentTicks;
+    long heardMillis;
 
     StandIn(
         ActorSystem<?> system,
@@ -75,6 +76,7 @@ final class GuestSessions {
   private record Ended(String bearer, ActorRef<?> actor) {}
 
   private final ActorSystem<?> system;
+  private final TickClock clock = new TickClock(TICK, System::nanoTime);
   private final Map<String, StandIn> living = new HashMap<>();
   private final Map<String, Integer> counts = new HashMap<>();
 
@@ -117,16 +119,17 @@ final class GuestSessions {
     try {
       StandIn fresh = new StandIn(system, name, suffix, guest.id(), tell);
       counts.merge(guest.id(), 1, Integer::sum);
+      fresh.heardMillis = clock.millis();
       return fresh;
     } catch (InvalidActorNameException e) {
       throw new SerializationException("the session of another client", e);
     }
   }
 
-  private static boolean heard(StandIn session, Bearer guest, Consumer<SessionNews> tell) {
+  private boolean heard(StandIn session, Bearer guest, Consumer<SessionNews> tell) {
     boolean isOwn = session.bearer.equals(guest.id());
     if (isOwn) {
-      session.silentTicks = 0;
+      session.heardMillis = clock.millis();
       session.tell = tell;
     }
     return isOwn;
@@ -161,9 +164,10 @@ final class GuestSessions {
 
   /** Each second. */
   synchronized void tick() {
-    living.values().forEach(session -> session.silentTicks++);
+    clock.tick();
+    long oldest = clock.millis() - PATIENCE * 1_000L;
     living.entrySet().stream()
-        .filter(e -> e.getValue().silentTicks > PATIENCE)
+        .filter(e -> e.getValue().heardMillis < oldest)
         .map(Map.Entry::getKey)
         .toList()
         .forEach(this::endSilent);

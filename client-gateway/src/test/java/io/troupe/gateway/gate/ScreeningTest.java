@@ -238,7 +238,7 @@ final class ScreeningTest {
             Optional.of(new Restriction("rw", List.of(3L))));
 
     VolumeCommand claim =
-        screened(new VolumeCommand.Claim(7, List.of(3L, 4L, 9L), nobody())).orThrow();
+        screened(new VolumeCommand.Claim(7, List.of(3L, 4L, 9L), nobody(), 5)).orThrow();
     VolumeCommand once =
         screened(
                 new VolumeCommand.Once(
@@ -246,6 +246,7 @@ final class ScreeningTest {
             .orThrow();
 
     assertThat(((VolumeCommand.Claim) claim).inodes()).containsExactly(4L);
+    assertThat(((VolumeCommand.Claim) claim).number()).isEqualTo(5);
     VolumeCommand.HandOver passed = (VolumeCommand.HandOver) ((VolumeCommand.Once) once).command();
     assertThat(passed.restriction())
         .contains(new Restriction(screening.lookout().grant().words(), List.of(4L)));

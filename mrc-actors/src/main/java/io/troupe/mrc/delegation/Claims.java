@@ -13,6 +13,7 @@ import java.util.SequencedMap;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongSupplier;
 
 /**
  * The inodes for which each holder may have buffered changes. Unlike other delegations, claims
@@ -23,16 +24,13 @@ import java.util.function.LongConsumer;
  * backlog. If a request still waits at the timeout, the holder is <i>evicted</i>: it loses all its
  * claims, and its batches are refused until it confirms that its backlog is empty.
  *
- * <p>One thread, no I/O, no clock.
+ * <p>One thread, no I/O.
  */
 public final class Claims {
   private static final int CHUNK_SHIFT = 6;
 
   /** After a network outage, the holder may return a moment later than the other clients. */
   private static final long MIN_WAIT_MILLIS = 3_000;
-
-  /** A longer gap between ticks means that this process was paused, or that its clock was set. */
-  private static final long MAX_TICK_MILLIS = 2_000;
 
   /** Further reads are dropped, and their clients retry. Retries of a change share one entry. */
   private static final int MAX_WAITING = 10_000;
@@ -63,6 +61,9 @@ public final class Claims {
     /** When the oldest waiting request arrived. */
     long wantedSince;
 
+    /** The highest number of its granted claim requests. */
+    long lastRequest;
+
     Claimant(long id) {
       this.id = id;
     }
@@ -73,20 +74,22 @@ public final class Claims {
   }
 
   private final long timeoutMillis;
+  private final LongSupplier millis;
   private final Set<Rule> rules;
   private final LongConsumer timedOut;
   private final Map<Long, Claimant> claimants = new LinkedHashMap<>();
   private final Map<Long, List<Claimant>> absentByChunk = new HashMap<>();
   private final SequencedMap<ClaimRecords.Key, Long> unsaved = new LinkedHashMap<>();
   private boolean isRecorded;
-  private long nowMillis;
 
   /**
    * Creates an empty table.
    *
+   * @param millis the clock of {@link Grants}
    * @param timedOut receives each holder that is evicted for its silence
    */
-  public Claims(Duration timeout, Set<Rule> rules, LongConsumer timedOut) {
+  public Claims(Duration timeout, LongSupplier millis, Set<Rule> rules, LongConsumer timedOut) {
+    this.millis = millis;
     this.timeoutMillis = timeout.toMillis();
     this.rules = rules;
     this.timedOut = timedOut;
@@ -134,11 +137,22 @@ public final class Claims {
 
   // ---- claiming and releasing
 
-  void add(long holder, List<Long> inodes) {
-    for (long inode : inodes) {
-      set(claimants.computeIfAbsent(holder, Claimant::new), inode, true);
+  void add(long holder, long request, List<Long> inodes) {
+    if (!inodes.isEmpty()) {
+      Claimant c = claimants.computeIfAbsent(holder, Claimant::new);
+      // Older clients and gateways send no number, so no release is known to be later.
+      c.lastRequest = Math.max(c.lastRequest, request == 0 ? Long.MAX_VALUE : request);
+      inodes.forEach(inode -> set(c, inode, true));
     }
     heardFrom(holder);
+  }
+
+  /** Releases the claims of an idle holder, unless it has claimed again after that request. */
+  void releaseUpTo(long holder, long request) {
+    Claimant c = claimants.get(holder);
+    if (c != null && c.state == State.ACTIVE && request >= c.lastRequest) {
+      release(holder);
+    }
   }
 
   /** A holder keeps a claim on each inode that its backlog creates. */
@@ -206,10 +220,10 @@ public final class Claims {
   /**
    * The holder's term has expired.
    *
-   * @param unanswered the age of its oldest unanswered recall
+   * @param recalled when its oldest unanswered recall was sent
    * @param retry retries the requests that have waited for its recalls
    */
-  void expired(long holder, Duration unanswered, Runnable retry) {
+  void expired(long holder, long recalled, Runnable retry) {
     Claimant c = claimants.get(holder);
     if (c == null || c.state != State.ACTIVE) {
       retry.run();
@@ -217,7 +231,6 @@ public final class Claims {
       claimants.remove(holder);
       retry.run();
     } else {
-      long recalled = nowMillis - unanswered.toMillis();
       becomeAbsent(c, Math.min(c.silentSince, recalled));
       retry.run();
       c.wantedSince = recalled;
@@ -234,7 +247,7 @@ public final class Claims {
   public void heardFrom(long holder) {
     Claimant c = claimants.get(holder);
     if (c != null && c.state != State.EVICTED) {
-      c.silentSince = c.waiting.isEmpty() ? nowMillis : c.wantedSince;
+      c.silentSince = c.waiting.isEmpty() ? millis.getAsLong() : c.wantedSince;
       setOverdue(c, false);
     }
   }
@@ -260,7 +273,7 @@ public final class Claims {
       if (owner.isPresent() && !has(asker, subject)) {
         Claimant c = owner.get();
         if (c.waiting.isEmpty()) {
-          c.wantedSince = nowMillis;
+          c.wantedSince = millis.getAsLong();
         }
         if (!isRead || c.waiting.size() < MAX_WAITING) {
           c.waiting.add(again);
@@ -281,13 +294,12 @@ public final class Claims {
     }
   }
 
-  /** Timers fire late, so a count of ticks would exceed the timeouts of the waiting clients. */
-  void advance(long elapsedMillis) {
-    nowMillis += Math.clamp(elapsedMillis, Grants.TICK.toMillis(), MAX_TICK_MILLIS);
+  void tick() {
+    long now = millis.getAsLong();
     for (Claimant c : List.copyOf(claimants.values())) {
-      if (c.state == State.ABSENT && (c.isOverdue || nowMillis - c.silentSince > timeoutMillis)) {
+      if (c.state == State.ABSENT && (c.isOverdue || now - c.silentSince > timeoutMillis)) {
         setOverdue(c, true);
-        if (!c.waiting.isEmpty() && nowMillis - c.wantedSince > MIN_WAIT_MILLIS) {
+        if (!c.waiting.isEmpty() && now - c.wantedSince > MIN_WAIT_MILLIS) {
           evict(c.id);
           timedOut.accept(c.id);
         }
@@ -320,7 +332,7 @@ public final class Claims {
         clear(c);
       } else {
         c.isOverdue = state == ClaimRecords.OVERDUE;
-        becomeAbsent(c, nowMillis);
+        becomeAbsent(c, millis.getAsLong());
       }
     }
   }

@@ -17,6 +17,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -24,21 +25,23 @@ import org.apache.pekko.actor.typed.ActorRef;
  * read or changed, until it is recalled. A holder that does not answer a recall in time is given
  * up, when its term is over by its own clock, too. Only its {@link Claims} outlast that.
  *
- * <p>Time is counted in ticks, which do not come while the process stands still: nobody is given up
- * for that. One thread, no I/O, no clock.
+ * <p>The clock stops while the MRC does, so that no holder is given up for that. One thread, no
+ * I/O.
  */
 public final class Grants {
-  /** At least so much lies between two. */
+  /** The interval of {@link #tick}. */
   public static final Duration TICK = Duration.ofMillis(250);
 
   /** Of a term, and for a recall. As long as a master's lease: after its death nothing is left. */
-  private static final int TERM_TICKS = 12;
+  private static final int TERM_MILLIS = 3_000;
 
   /** Who is not heard of for so long is given up, though nobody waits for it. */
-  private static final int SILENT_TICKS = 40;
+  private static final int SILENT_MILLIS = 10_000;
 
   /** Who says that it hands over is waited for beyond its term, while it says so that often. */
-  private static final int HANDING_TICKS = 6;
+  private static final int HANDING_MILLIS = 2_000;
+
+  private static final int REPEAT_MILLIS = 400;
 
   /** Of all holders, about 30 MB; each has its share, and at least {@link #LEAST}. */
   private static final int MOST = 1 << 18;
@@ -63,6 +66,7 @@ public final class Grants {
 
   private final Port port;
   private final Claims claims;
+  private final LongSupplier millis;
   private final Set<Rule> rules;
   private final Map<Long, Holder> holders = new LinkedHashMap<>();
   private final Holdings holdings = new Holdings();
@@ -75,14 +79,15 @@ public final class Grants {
 
   private final List<Runnable> parked = new ArrayList<>();
   private long numbers;
-  private long tick;
 
   /**
    * Nobody holds anything.
    *
+   * @param millis must never run faster than real time, or terms would end early
    * @param random numbers of terms and recalls follow it, and are no other Volume's
    */
-  public Grants(Port port, Claims claims, long random, Set<Rule> rules) {
+  public Grants(Port port, Claims claims, LongSupplier millis, long random, Set<Rule> rules) {
+    this.millis = millis;
     this.claims = claims;
     this.port = port;
     this.numbers = random;
@@ -112,7 +117,7 @@ public final class Grants {
   }
 
   private Holder holder(long id) {
-    return holders.computeIfAbsent(id, i -> new Holder(i, ++numbers, tick));
+    return holders.computeIfAbsent(id, i -> new Holder(i, ++numbers, millis.getAsLong()));
   }
 
   /** Whether it does not know yet that this Volume has begun. */
@@ -153,27 +158,29 @@ public final class Grants {
       holder.session = Optional.of(c.session());
       holder.most = c.most();
     }
-    holder.renewedTick = tick;
+    long now = millis.getAsLong();
+    holder.renewedMillis = now;
     if (c.handsOver()) {
-      holder.handsOverUntil = tick + HANDING_TICKS;
+      holder.handsOverUntil = now + HANDING_MILLIS;
     }
     claims.heardFrom(holder.id);
+    claims.releaseUpTo(holder.id, c.releasedClaims());
     c.heard().forEach(n -> answered(holder, n, this::heard));
     c.done().forEach(n -> answered(holder, n, this::done));
     if (claims.owesFlush(holder.id)
         && holder.recalls.values().stream().noneMatch(r -> r.endsClaims() && !r.isHeard)) {
       // Sent only with the term, whose new number makes the holder drop its claims first.
       Recall flush = new Recall(++numbers, Recall.Cause.WANTED, List.of(), OpenRecall.BACKLOG);
-      holdings.begun(new OpenRecall(holder, flush, tick));
+      holdings.begun(new OpenRecall(holder, flush, now));
     }
-    long since = rules.contains(Rule.SHORTEN_TERMS) ? holder.owesSince(tick) : tick;
+    long since = rules.contains(Rule.SHORTEN_TERMS) ? holder.owesSince(now) : now;
     List<Recall> repeated =
         holder.recalls.values().stream()
-            .filter(r -> r.tick < tick - 1 || r.endsClaims())
+            .filter(r -> now - r.sentMillis > REPEAT_MILLIS || r.endsClaims())
             .limit(MAX_REPEATED)
             .map(r -> r.recall)
             .toList();
-    return new Term(holder.term, (int) ((since + TERM_TICKS - tick) * TICK.toMillis()), repeated);
+    return new Term(holder.term, (int) (since + TERM_MILLIS - now), repeated);
   }
 
   private void answered(Holder holder, long number, Consumer<OpenRecall> step) {
@@ -199,23 +206,22 @@ public final class Grants {
     }
   }
 
-  /** Advances by one tick, which has really taken that long. */
-  public void tick(long elapsedMillis) {
-    tick++;
-    claims.advance(elapsedMillis);
+  /** Ends the terms and claims that have timed out. */
+  public void tick() {
+    claims.tick();
     holders.values().stream().filter(this::isOverdue).toList().forEach(this::giveUp);
   }
 
   private boolean isOverdue(Holder h) {
-    return tick - h.owesSince(tick) > (tick < h.handsOverUntil ? SILENT_TICKS : TERM_TICKS)
-        || tick - h.renewedTick > SILENT_TICKS;
+    long now = millis.getAsLong();
+    return now - h.owesSince(now) > (now < h.handsOverUntil ? SILENT_MILLIS : TERM_MILLIS)
+        || now - h.renewedMillis > SILENT_MILLIS;
   }
 
   private void giveUp(Holder holder) {
     holders.remove(holder.id);
     holdings.removeAll(holder);
-    claims.expired(
-        holder.id, TICK.multipliedBy(tick - holder.owesSince(tick)), () -> endRecalls(holder));
+    claims.expired(holder.id, holder.owesSince(millis.getAsLong()), () -> endRecalls(holder));
   }
 
   private void endRecalls(Holder holder) {
@@ -228,7 +234,7 @@ public final class Grants {
 
   private long recall(Holder holder, Recall.Cause cause, List<Long> subjects, List<Long> alone) {
     Recall recall = new Recall(++numbers, cause, subjects, alone);
-    holdings.begun(new OpenRecall(holder, recall, tick));
+    holdings.begun(new OpenRecall(holder, recall, millis.getAsLong()));
     holder.session.ifPresent(session -> port.recall(session, recall));
     return recall.number();
   }
@@ -296,7 +302,7 @@ public final class Grants {
    *
    * @return which
    */
-  public List<Long> claim(long id, List<Long> inodes) {
+  public List<Long> claim(long id, long number, List<Long> inodes) {
     Holder holder = holders.get(id);
     if (holder == null || holder.session.isEmpty() || claims.owesFlush(id)) {
       return List.of();
@@ -318,7 +324,7 @@ public final class Grants {
                 i -> !busy.contains(i) && !busy.contains(Subjects.firstIn(i)) && isFree(holder, i))
             .filter(i -> holdings.unheard(List.of(i)).isEmpty() && !claims.isOfAbsent(i))
             .toList();
-    claims.add(id, free);
+    claims.add(id, number, free);
     grant(id, free, free);
     return free;
   }

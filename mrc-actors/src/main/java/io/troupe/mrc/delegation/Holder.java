@@ -31,20 +31,20 @@ final class Holder {
 
   boolean isNoted;
   long number = Long.MIN_VALUE;
-  long renewedTick;
+  long renewedMillis;
   int most;
 
   /** Until then it is known to be at work on a recall. */
   long handsOverUntil;
 
-  Holder(long id, long term, long tick) {
+  Holder(long id, long term, long nowMillis) {
     this.id = id;
     this.term = term;
-    this.renewedTick = tick;
+    this.renewedMillis = nowMillis;
   }
 
   /** Since when it owes an answer; now where it owes none. */
-  long owesSince(long tick) {
-    return recalls.isEmpty() ? tick : recalls.firstEntry().getValue().tick;
+  long owesSince(long nowMillis) {
+    return recalls.isEmpty() ? nowMillis : recalls.firstEntry().getValue().sentMillis;
   }
 }

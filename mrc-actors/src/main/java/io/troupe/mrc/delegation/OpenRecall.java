@@ -16,7 +16,7 @@ final class OpenRecall {
 
   final Holder holder;
   final Recall recall;
-  final long tick;
+  final long sentMillis;
   final List<Runnable> whenHeard = new ArrayList<>(0);
   final List<Runnable> whenDone = new ArrayList<>(0);
 
@@ -29,10 +29,10 @@ final class OpenRecall {
   /** What its holder may still show is not so any more. */
   boolean isOutdated;
 
-  OpenRecall(Holder holder, Recall recall, long tick) {
+  OpenRecall(Holder holder, Recall recall, long sentMillis) {
     this.holder = holder;
     this.recall = recall;
-    this.tick = tick;
+    this.sentMillis = sentMillis;
     this.isOutdated = recall.cause() == Recall.Cause.CHANGED || recall.cause() == Recall.Cause.ALL;
   }
 

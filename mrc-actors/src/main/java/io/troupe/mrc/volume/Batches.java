@@ -64,8 +64,8 @@ final class Batches {
     /** The partition has taken more than it had, by a chown: the others are to have that less. */
     void settle(Account account);
 
-    /** Runs an action after {@link QueuedChange#ROOM_PAUSE}. */
-    void pause(Runnable action);
+    /** Runs an action after {@link QueuedChange#ROOM_PAUSE}, with the elapsed milliseconds. */
+    void pause(LongConsumer action);
 
     /** A file has lost its last name, and frees its quota with its last close. */
     default void orphaned(long inode) {}

@@ -23,7 +23,7 @@ final class ClientSession {
   final UUID id;
   final Optional<NodeProcess> host;
 
-  /** Open files that have no record yet, with the tick of their open, oldest first. */
+  /** Open files that have no record yet, with the time of their open, oldest first. */
   final SequencedMap<Long, Long> young = new LinkedHashMap<>();
 
   /** Files that are to have a record. */
@@ -39,7 +39,7 @@ final class ClientSession {
   Optional<ActorRef<SessionEvent>> actor = Optional.empty();
 
   long epoch;
-  long renewedTick;
+  long renewedMillis;
   int writesInFlight;
 
   /** The client has reported all its state since it was attached. */
@@ -48,10 +48,10 @@ final class ClientSession {
   /** See {@link io.troupe.actors.session.SessionLease#isLate}. */
   boolean isLate;
 
-  ClientSession(UUID id, Optional<NodeProcess> host, long tick) {
+  ClientSession(UUID id, Optional<NodeProcess> host, long nowMillis) {
     this.id = id;
     this.host = host;
-    this.renewedTick = tick;
+    this.renewedMillis = nowMillis;
   }
 
   boolean isAttachedTo(ActorRef<SessionEvent> other) {

@@ -10,6 +10,7 @@ import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.session.SessionEvent;
+import io.troupe.actors.time.TickClock;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
@@ -17,7 +18,6 @@ import io.troupe.mrc.delegation.Claims;
 import io.troupe.mrc.delegation.Grants;
 import io.troupe.mrc.delegation.Rule;
 import io.troupe.mrc.namespace.Namespace;
-import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -42,7 +42,7 @@ final class Delegating implements Grants.Port {
   private final Consumer<QueuedChange<?>> changes;
   private final Grants grants;
   private final Claims claims;
-  private final Clock clock;
+  private final TickClock clock;
   private final SizeRecovery sizes;
   private final Supplier<OptionalLong> underWay;
   private OptionalLong atLastTick = OptionalLong.empty();
@@ -58,16 +58,15 @@ final class Delegating implements Grants.Port {
       Consumer<Runnable> guarded,
       Incarnation incarnation,
       Duration claimTimeout,
-      Clock clock,
       Set<Rule> rules) {
     this.partition = partition;
     this.namespace = namespace;
     this.around = around;
     this.changes = changes;
     this.underWay = underWay;
-    this.clock = clock;
-    this.claims = new Claims(claimTimeout, rules, this::timedOut);
-    this.grants = new Grants(this, claims, incarnation.number(), rules);
+    this.clock = new TickClock(Grants.TICK, around::nanos);
+    this.claims = new Claims(claimTimeout, clock::millis, rules, this::timedOut);
+    this.grants = new Grants(this, claims, clock::millis, incarnation.number(), rules);
     this.sizes = new SizeRecovery(namespace, grants, around, touched, changes, guarded);
   }
 
@@ -105,7 +104,7 @@ final class Delegating implements Grants.Port {
   void tickLater() {
     if (!ticks && !(grants.isIdle() && claims.isSaved())) {
       ticks = true;
-      long setMillis = clock.millis();
+      clock.tick();
       around.later(
           Grants.TICK,
           () -> {
@@ -114,8 +113,10 @@ final class Delegating implements Grants.Port {
             OptionalLong now = underWay.get();
             // While the disk stands still a holder cannot hand back, and is not to be given up.
             if (now.isEmpty() || !now.equals(atLastTick)) {
-              grants.tick(clock.millis() - setMillis);
+              grants.tick();
               saveClaims();
+            } else {
+              clock.pause();
             }
             atLastTick = now;
           });

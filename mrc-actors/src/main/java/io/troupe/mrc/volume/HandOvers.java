@@ -73,7 +73,7 @@ final class HandOvers {
             .filter(inode -> namespace.isForeseeable(inode, directories))
             .toList();
     List<Attributes> given =
-        grants.claim(c.holder(), possible).stream()
+        grants.claim(c.holder(), c.number(), possible).stream()
             .map(inode -> namespace.attributes(inode).orThrow())
             .toList();
     c.replyTo().tell(Result.ok(new Claimed(given, FileTime.of(clock.instant()))));

@@ -8,6 +8,7 @@ import io.troupe.actors.quota.Account;
 import io.troupe.actors.quota.Amount;
 import io.troupe.actors.quota.Lent;
 import io.troupe.actors.quota.Returned;
+import io.troupe.actors.time.TickClock;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.Lack;
 import io.troupe.mrc.namespace.Loans;
@@ -24,6 +25,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 
 /**
@@ -35,7 +37,7 @@ final class Lending implements Batches.Lender {
   /** A recursive chown is settled in few rounds. */
   private static final Duration SETTLING = Duration.ofMillis(200);
 
-  /** Longer than a change waits for the quota that allowances hold. */
+  /** Longer than mounts take to return their allowances. Each search starts it again. */
   private static final Duration SCARCE = Duration.ofSeconds(3);
 
   /** A request for a round, and what it lacks. */
@@ -91,8 +93,9 @@ final class Lending implements Batches.Lender {
   }
 
   @Override
-  public void pause(Runnable action) {
-    around.later(QueuedChange.ROOM_PAUSE, action);
+  public void pause(LongConsumer action) {
+    TickClock waited = new TickClock(QueuedChange.ROOM_PAUSE, around::nanos);
+    around.later(QueuedChange.ROOM_PAUSE, () -> action.accept(waited.millis()));
   }
 
   @Override

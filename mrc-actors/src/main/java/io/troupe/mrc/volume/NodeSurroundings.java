@@ -80,6 +80,11 @@ record NodeSurroundings(
   }
 
   @Override
+  public long nanos() {
+    return System.nanoTime();
+  }
+
+  @Override
   public void later(Duration pause, Runnable action) {
     Errand errand = new Errand(action);
     if (pause.isZero()) {

@@ -34,8 +34,8 @@ final class QueuedChange<T> {
   /** Between two searches for quota that vouchers or allowances hold. */
   static final Duration ROOM_PAUSE = Duration.ofMillis(100);
 
-  /** Mounts return what they have not used within two seconds. */
-  private static final int MOST_PAUSES = 25;
+  /** Mounts return what they have not used within two seconds, if their timers are punctual. */
+  private static final long MAX_PAUSED_MILLIS = 4_000;
 
   /** By a client that may do so again. */
   private record Asked<T>(Attempt attempt, Replay<T> replay) {
@@ -61,7 +61,7 @@ final class QueuedChange<T> {
   private Map<Account, Lent.Verdict> verdicts = Map.of();
 
   private boolean waitsForVouchers;
-  private int pauses;
+  private long pausedMillis;
 
   /** Each is told at once, and tells others by the executor. */
   private final List<BiConsumer<Result<T>, Executor>> answers = new ArrayList<>(1);
@@ -266,8 +266,14 @@ final class QueuedChange<T> {
       lender.find(
           lack.get(),
           verdict -> {
-            if (verdict == Lent.Verdict.NOT_YET && !waitsForVouchers && pauses++ < MOST_PAUSES) {
-              lender.pause(again);
+            if (verdict == Lent.Verdict.NOT_YET
+                && !waitsForVouchers
+                && pausedMillis < MAX_PAUSED_MILLIS) {
+              lender.pause(
+                  millis -> {
+                    pausedMillis += millis;
+                    again.run();
+                  });
               return;
             }
             if (verdict != Lent.Verdict.GIVEN) {

@@ -145,7 +145,6 @@ final class ServedPartition {
             this::unasked,
             incarnation,
             settings.claimTimeout(),
-            clock,
             rules);
     this.sizes = delegating.sizes();
     this.changes = new ChangeRules(opens, neighbours, touched, sizes);

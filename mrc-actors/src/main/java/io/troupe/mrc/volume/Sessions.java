@@ -7,6 +7,7 @@ import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.session.NodeProcess;
 import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.session.SessionLease;
+import io.troupe.actors.time.TickClock;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.SessionFiles;
@@ -34,7 +35,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A lock record is synced before the first lock is granted, and its removal is synced before a
  * revoked lock goes to another client. A session has therefore kept its locks on a file if it has
- * the record. Time is counted in ticks, so that a hung MRC expires nothing. One thread, no I/O.
+ * the record. The clock stops while the MRC hangs, so that nothing expires then. One thread, no
+ * I/O.
  */
 final class Sessions implements LockSessions {
   private static final Logger LOG = LoggerFactory.getLogger(Sessions.class);
@@ -44,7 +46,7 @@ final class Sessions implements LockSessions {
   private static final Duration SILENT = Duration.ofSeconds(10);
 
   /** Most files are closed sooner, as are the spare opens of a scan, and cost no record. */
-  private static final int RECORD_AFTER_TICKS = 4;
+  private static final long RECORD_AFTER_MILLIS = 3_500;
 
   private static final int RECORDS_PER_CHANGE = 256;
   private static final int MAX_SESSIONS = 50_000;
@@ -71,7 +73,7 @@ final class Sessions implements LockSessions {
   private final Map<ActorRef<SessionEvent>, ClientSession> byActor = new HashMap<>();
   private final ReservedFiles reservedOpens = new ReservedFiles();
   private final ReservedFiles reservedLocks = new ReservedFiles();
-  private long ticks;
+  private final TickClock clock;
   private boolean isTicking;
 
   Sessions(
@@ -83,6 +85,7 @@ final class Sessions implements LockSessions {
     this.partition = partition;
     this.settings = settings;
     this.around = around;
+    this.clock = new TickClock(TICK, around::nanos);
     this.changes = changes;
     this.port = port;
   }
@@ -103,7 +106,7 @@ final class Sessions implements LockSessions {
   }
 
   private ClientSession session(UUID id, Optional<NodeProcess> host) {
-    ClientSession s = byId.computeIfAbsent(id, i -> new ClientSession(id, host, ticks));
+    ClientSession s = byId.computeIfAbsent(id, i -> new ClientSession(id, host, clock.millis()));
     tickLater();
     return s;
   }
@@ -130,13 +133,13 @@ final class Sessions implements LockSessions {
     }
     if (byId.size() >= MAX_SESSIONS && !byId.containsKey(c.id())) {
       byId.values().stream()
-          .min(Comparator.comparingLong(s -> s.renewedTick))
+          .min(Comparator.comparingLong(s -> s.renewedMillis))
           .filter(this::isPastGrace)
           .ifPresent(this::expire);
       return Result.failed(Errno.EAGAIN, "partition " + partition + " has too many sessions");
     }
     ClientSession s = session(c.id(), c.host());
-    s.renewedTick = ticks;
+    s.renewedMillis = clock.millis();
     if (attached == null) {
       s.isLate |= s.actor.isEmpty() && isGraceOver;
       attach(s, c.session());
@@ -218,16 +221,17 @@ final class Sessions implements LockSessions {
   private void tickLater() {
     if (!isTicking && !byId.isEmpty()) {
       isTicking = true;
+      clock.tick();
       around.later(TICK, this::tick);
     }
   }
 
   private void tick() {
-    ticks++;
+    long now = clock.millis();
     isTicking = false;
     tickLater();
     for (ClientSession s : List.copyOf(byId.values())) {
-      while (!s.young.isEmpty() && ticks - s.young.firstEntry().getValue() >= RECORD_AFTER_TICKS) {
+      while (!s.young.isEmpty() && now - s.young.firstEntry().getValue() > RECORD_AFTER_MILLIS) {
         s.record(s.young.firstEntry().getKey());
       }
       if (isSilentFor(s, s.isEmpty() ? settings.lockGrace() : settings.timeout())) {
@@ -240,9 +244,8 @@ final class Sessions implements LockSessions {
     }
   }
 
-  /** The first tick may follow the renewal at once, and does not count. */
   private boolean isSilentFor(ClientSession s, Duration time) {
-    return (ticks - s.renewedTick - 1) * TICK.toMillis() >= time.toMillis();
+    return clock.millis() - s.renewedMillis > time.toMillis();
   }
 
   private boolean isPastGrace(ClientSession s) {
@@ -254,7 +257,7 @@ final class Sessions implements LockSessions {
   void opened(long inode, ActorRef<SessionEvent> actor) {
     ClientSession s = byActor.get(actor);
     if (s != null && !s.recorded.contains(inode)) {
-      s.young.putIfAbsent(inode, ticks);
+      s.young.putIfAbsent(inode, clock.millis());
     }
   }
 

@@ -31,6 +31,9 @@ interface Surroundings extends Names.Others {
   /** Does something after a while; without one, behind all that has come by now. */
   void later(Duration pause, Runnable action);
 
+  /** A monotonic clock. Timers fire late, so periods are measured with it and not counted. */
+  long nanos();
+
   /** From now on the partition hears of the end of a client's session. */
   void watch(ActorRef<SessionEvent> session);
 

@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongConsumer;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /** The {@link Batches} of a partition whose files nobody opens, for simulations elsewhere. */
@@ -85,7 +86,9 @@ final class SimBatches {
                     throw new AssertionError("nobody has a term");
                   }
                 },
-                new Claims(SETTINGS.claimTimeout(), EnumSet.allOf(Rule.class), holder -> {}),
+                new Claims(
+                    SETTINGS.claimTimeout(), () -> 0, EnumSet.allOf(Rule.class), holder -> {}),
+                () -> 0,
                 0,
                 EnumSet.allOf(Rule.class)),
             new Batches.Lender() {
@@ -95,7 +98,7 @@ final class SimBatches {
               }
 
               @Override
-              public void pause(Runnable action) {
+              public void pause(LongConsumer action) {
                 throw new AssertionError("there is no quota");
               }
 

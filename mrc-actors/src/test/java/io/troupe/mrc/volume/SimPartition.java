@@ -235,6 +235,11 @@ final class SimPartition {
     }
 
     @Override
+    public long nanos() {
+      return sim.now() * 1_000_000;
+    }
+
+    @Override
     public void later(Duration pause, Runnable action) {
       sim.after(
           (int) pause.toMillis(),

@@ -329,6 +329,11 @@ final class SimPartitions {
     }
 
     @Override
+    public long nanos() {
+      return now * 1_000_000;
+    }
+
+    @Override
     public void later(Duration pause, Runnable action) {
       after(
           pause.toMillis(),

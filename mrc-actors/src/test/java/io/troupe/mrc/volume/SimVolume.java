@@ -162,6 +162,11 @@ final class SimVolume implements Surroundings, Batches.Port {
   // ---- the others
 
   @Override
+  public long nanos() {
+    return sim.nanos();
+  }
+
+  @Override
   public void later(Duration pause, Runnable action) {
     node.later(
         Math.max(1, pause.toNanos() / 1_000),

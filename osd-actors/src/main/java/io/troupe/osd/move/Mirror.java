@@ -45,10 +45,10 @@ final class Mirror {
   static final Duration TICK = Duration.ofMillis(200);
 
   /** Clients wait at most 3 s for the target, which is well below their timeouts. */
-  private static final int MAX_WAIT_TICKS = 15;
+  private static final long MAX_WAIT_MILLIS = 3_000;
 
   /** Clients run for this long after a pause that did not lead to the switch. */
-  private static final int RESUME_TICKS = 15;
+  private static final long RESUME_MILLIS = 3_000;
 
   /** Each transfer takes up to one object of memory. */
   private static final int CURSOR_TRANSFERS = 4;
@@ -81,10 +81,10 @@ final class Mirror {
   private boolean paused;
 
   /** Until the pause ends, or until the next one may begin. */
-  private int pauseTicks;
+  private long pauseMillis;
 
   /** For how long changes have been queued without any acknowledgement. */
-  private int stalledTicks;
+  private long stalledMillis;
 
   private long lowestLag = Long.MAX_VALUE;
   private long copiedBytes;
@@ -123,7 +123,7 @@ final class Mirror {
   }
 
   private boolean throttles() {
-    return started && stalledTicks < MAX_WAIT_TICKS && rules.keep(Rules.Rule.THROTTLE_CLIENTS);
+    return started && stalledMillis < MAX_WAIT_MILLIS && rules.keep(Rules.Rule.THROTTLE_CLIENTS);
   }
 
   void written(long object, int offset, int length) {
@@ -210,7 +210,7 @@ final class Mirror {
     if (!mayAsk() || !queue.hasConverged()) {
       return;
     }
-    if (hasSynced && !paused && pauseTicks == 0) {
+    if (hasSynced && !paused && pauseMillis == 0) {
       pause();
     }
     if (queue.lag() == 0 && !rules.keep(Rules.Rule.SYNC_COPIES)) {
@@ -232,25 +232,26 @@ final class Mirror {
 
   private void pause() {
     paused = true;
-    pauseTicks = MAX_WAIT_TICKS;
+    pauseMillis = MAX_WAIT_MILLIS;
   }
 
   /** Ends a pause that has not led to the switch. */
   void resume() {
     paused = false;
-    pauseTicks = RESUME_TICKS;
+    pauseMillis = RESUME_MILLIS;
   }
 
   // ---- events; the owner calls advance() after each
 
-  void tick() {
+  void tick(Duration elapsed) {
     cursorBacksOff = false;
     changesBackOff = false;
-    stalledTicks = queue.lag() == 0 ? 0 : stalledTicks + 1;
+    stalledMillis = queue.lag() == 0 ? 0 : stalledMillis + elapsed.toMillis();
     if (pacing > 0) {
       owner.progressed(); // waiting for the rate limit is no failure
     }
-    if (pauseTicks > 0 && --pauseTicks == 0 && paused) {
+    pauseMillis = Math.max(0, pauseMillis - elapsed.toMillis());
+    if (paused && pauseMillis == 0) {
       resume();
       owner.delayed("the target does not sync within the 3 s for which writes may pause");
     }
@@ -268,7 +269,7 @@ final class Mirror {
       case Result.Ok<Long>(Long by) when hasRestarted(by) -> owner.restart("the target restarted");
       case Result.Ok<Long> _ when change.isPresent() -> {
         queue.acknowledge(change.get());
-        stalledTicks = 0;
+        stalledMillis = 0;
       }
       case Result.Ok<Long> _ -> {
         copiedBytes += bytes;
@@ -291,7 +292,7 @@ final class Mirror {
     switch (result) {
       case Result.Ok<Long> _ when !isSync -> {
         queue.acknowledgeTruncate();
-        stalledTicks = 0;
+        stalledMillis = 0;
       }
       case Result.Ok<Long>(Long by) when hasRestarted(by) -> owner.restart("the target restarted");
       case Result.Ok<Long> _ -> {

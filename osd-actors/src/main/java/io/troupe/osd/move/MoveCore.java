@@ -367,16 +367,16 @@ public final class MoveCore {
     return twice.compareTo(longest) < 0 ? twice : longest;
   }
 
-  /** The time that was asked for has passed. */
-  public void due() {
+  /** The time that was asked for has passed. Timers fire late, so more may have elapsed. */
+  public void due(Duration elapsed) {
     if (ended) {
       return;
     }
     if (phase == Phase.RESTING) {
       next.run();
     } else if (mirror != null && phase != Phase.LEAVING) {
-      mirror.tick();
-      if (!timesOutAfter(Mirror.TICK)) {
+      mirror.tick(elapsed);
+      if (!timesOutAfter(elapsed)) {
         around.wakeAfter(Mirror.TICK);
         advance();
       }

@@ -178,8 +178,8 @@ final class ReplicaCore {
     proceed();
   }
 
-  void moveIsDue() {
-    moving.core().due();
+  void moveIsDue(Duration elapsed) {
+    moving.core().due(elapsed);
     proceed();
   }
 

@@ -11,6 +11,7 @@ import io.troupe.actors.stream.Reference;
 import io.troupe.actors.stream.Referral;
 import io.troupe.actors.stream.Responder;
 import io.troupe.actors.stream.Transfer;
+import io.troupe.actors.time.TickClock;
 import io.troupe.lsm.StoreException;
 import io.troupe.osd.OsdSettings;
 import io.troupe.osd.move.Question;
@@ -81,7 +82,7 @@ public final class ReplicaEntity {
 
   private record Answered(long ticket, Result<Long> result) implements ReplicaCommand.Local {}
 
-  private record MoveDue() implements ReplicaCommand.Local {}
+  private record MoveDue(TickClock waited) implements ReplicaCommand.Local {}
 
   /**
    * Which Replica it is, where it can reach others.
@@ -283,7 +284,7 @@ public final class ReplicaEntity {
       case Paced p -> core.paced(p.ticket());
       case Copied c -> core.copied(c.ticket(), c.object(), c.bytes(), c.result());
       case Answered a -> core.answered(a.ticket(), a.result());
-      case MoveDue d -> core.moveIsDue();
+      case MoveDue d -> core.moveIsDue(Duration.ofMillis(d.waited().millis()));
       case ReadDone d -> core.readDone();
       case CommitDone d -> core.commitDone(d.failure());
       case Due d -> core.due();
@@ -514,7 +515,8 @@ public final class ReplicaEntity {
 
     @Override
     public void wakeMoveAfter(Duration delay) {
-      timers.startSingleTimer(MoveDue.class, new MoveDue(), delay);
+      timers.startSingleTimer(
+          MoveDue.class, new MoveDue(new TickClock(delay, System::nanoTime)), delay);
     }
   }
 }

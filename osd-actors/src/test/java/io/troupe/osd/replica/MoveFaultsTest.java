@@ -6,6 +6,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.osd.move.Rules;
 import io.troupe.osd.store.Residence;
+import java.time.Duration;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
@@ -43,6 +44,16 @@ final class MoveFaultsTest {
     assertAborted(Errno.EIO, "no progress for 50 s: injected");
     assertAborted(Errno.EIO, "no progress for 50 s: injected");
     move.assertData(move.source);
+  }
+
+  @Test
+  void lateTimersDoNotExtendTheTimeout() {
+    move.source.moveTick = Duration.ofMillis(400);
+    startAndFailTarget(Errno.ETIMEDOUT);
+
+    move.run(135);
+
+    assertAborted(Errno.EIO, "no progress for 50 s: injected");
   }
 
   @Test

@@ -55,6 +55,10 @@ final class MovingOsd {
   private FileObjects objects;
   private boolean timer;
   private boolean moveTimer;
+
+  /** How long the timer of a move really takes. */
+  Duration moveTick = Duration.ofMillis(200);
+
   private boolean stopping;
   private int life;
 
@@ -281,7 +285,7 @@ final class MovingOsd {
     }
     if (ofMove) {
       moveTimer = false;
-      core.moveIsDue();
+      core.moveIsDue(moveTick);
     } else {
       timer = false;
       core.due();

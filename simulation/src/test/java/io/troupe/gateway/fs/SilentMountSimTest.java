@@ -58,6 +58,7 @@ final class SilentMountSimTest {
             1);
     cluster = new ClusterSim(1, SafetyRules.ALL, events -> quiet);
     cluster.mrc.setClaimTimeout(Duration.ofSeconds(30));
+    cluster.mrc.setTickDelay(Duration.ofMillis(500)); // as with Pekko's scheduler
     cluster.startServers();
     silent = cluster.mounts.getFirst();
     active = cluster.mounts.getLast();
@@ -170,6 +171,39 @@ final class SilentMountSimTest {
     assertFails(Errno.EIO, call(silent, fs -> fs.fsyncDirectory(directory)));
     create(silent, OTHER).orThrow();
     call(silent, fs -> fs.fsyncDirectory(directory)).orThrow();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anIdleMountCostsOthersOneTerm(boolean restarts) {
+    pass(4);
+    silent.pauseUntil(in(600));
+    restartMrcIf(restarts);
+
+    assertThat(simulatedSeconds(() -> assertFails(Errno.EEXIST, create(active, LOCK))))
+        .isEqualTo(3);
+
+    call(silent, fs -> fs.fsync(lock.handle())).orThrow();
+  }
+
+  @Test
+  void changesAfterAnIdlePeriodAreProtectedAgain() {
+    Name later = Name.of("later");
+    pass(4);
+    create(silent, later).orThrow();
+    assertThat(silent.hasBacklog()).isTrue();
+    silent.link.cutUntil(in(25));
+
+    assertFails(Errno.EEXIST, create(active, later));
+  }
+
+  @Test
+  void aPauseOfTheMrcsTimerEvictsNobody() {
+    silent.link.cutUntil(in(45));
+    pass(12);
+    cluster.mrc.setTickDelay(Duration.ofSeconds(25));
+
+    assertFails(Errno.EEXIST, create(active, LOCK));
   }
 
   @Test

@@ -108,6 +108,7 @@ public final class SimMrc {
   private VolumeSettings settings = settings(Duration.ofMillis(4_500));
 
   private UnaryOperator<VolumeCommand.Asked> rewrite = UnaryOperator.identity();
+  private Duration tickDelay = Grants.TICK;
   private int syncedBatches;
   private int starts;
   private boolean hasServed;
@@ -151,6 +152,11 @@ public final class SimMrc {
     settings = settings(timeout);
   }
 
+  /** Sets how long the timer of the delegations really takes. */
+  public void setTickDelay(Duration delay) {
+    tickDelay = delay;
+  }
+
   /** Changes the volume durably before the first start. */
   public <T> T prepare(Function<NamespaceChange, Result<T>> change) {
     Overlay overlay = new Overlay(records);
@@ -185,7 +191,15 @@ public final class SimMrc {
   public static VolumeCommand.Asked withLittleRoom(VolumeCommand.Asked command) {
     return command instanceof VolumeCommand.RenewTerm c
         ? new VolumeCommand.RenewTerm(
-            c.holder(), c.number(), c.session(), 1, c.heard(), c.done(), c.handsOver(), c.replyTo())
+            c.holder(),
+            c.number(),
+            c.session(),
+            1,
+            c.heard(),
+            c.done(),
+            c.handsOver(),
+            c.replyTo(),
+            c.releasedClaims())
         : command;
   }
 
@@ -369,7 +383,7 @@ public final class SimMrc {
     @Override
     public void later(Duration pause, Runnable action) {
       events.after(
-          pause,
+          pause.equals(Grants.TICK) ? tickDelay : pause,
           () -> {
             if (equals(server)) {
               List<Long> noted =
