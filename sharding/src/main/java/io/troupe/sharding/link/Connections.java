@@ -1,19 +1,25 @@
 package io.troupe.sharding.link;
 
 import java.io.IOException;
+import java.net.InetAddress;
 import java.nio.channels.SocketChannel;
 import java.time.Duration;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 
 /** A bounded set of accepted connections, each with its own thread. Thread-safe. */
 final class Connections implements AutoCloseable {
+  /** Keeps one host without a key from taking all connections. A refused client tries again. */
+  static final int MAX_HANDSHAKES_PER_HOST = 256;
+
+  private record Accepted(InetAddress host, CompletableFuture<Boolean> greetingTimer) {}
+
   private final int mostAtOnce;
   private final Duration greetingLimit;
   private final Listener.Taker taker;
-  private final Set<Listener.Taken> links = ConcurrentHashMap.newKeySet();
+  private final Map<Listener.Taken, Accepted> links = new ConcurrentHashMap<>();
   private volatile boolean closed;
 
   Connections(int mostAtOnce, Duration greetingLimit, Listener.Taker taker) {
@@ -26,24 +32,47 @@ final class Connections implements AutoCloseable {
     return !closed && links.size() < mostAtOnce;
   }
 
-  void take(SocketChannel channel) throws IOException {
-    if (!hasRoom()) {
+  synchronized void take(SocketChannel channel) throws IOException {
+    InetAddress host = channel.socket().getInetAddress();
+    if (!hasRoom() || handshakesOf(host) >= MAX_HANDSHAKES_PER_HOST) {
       channel.close();
       return;
     }
     Listener.Taken link = end(channel);
-    links.add(link);
+    CompletableFuture<Boolean> timer = new CompletableFuture<>();
+    links.put(link, new Accepted(host, timer));
     boolean started = false;
     try {
       link.start();
-      CompletableFuture.delayedExecutor(greetingLimit.toMillis(), TimeUnit.MILLISECONDS)
-          .execute(link::closeUnlessGreeted);
+      var unused =
+          timer
+              .completeOnTimeout(true, greetingLimit.toMillis(), TimeUnit.MILLISECONDS)
+              .thenAcceptAsync(
+                  isDue -> {
+                    if (isDue && !link.isGreeted()) {
+                      link.close();
+                    }
+                  });
       started = !closed;
     } finally {
       if (!started) {
-        links.remove(link);
+        remove(link);
         link.close();
       }
+    }
+  }
+
+  private long handshakesOf(InetAddress host) {
+    return links.entrySet().stream()
+        .filter(e -> e.getValue().host().equals(host) && !e.getKey().isGreeted())
+        .count();
+  }
+
+  /** Stops the timer too, which would retain the buffers of a link that no longer counts. */
+  private void remove(Listener.Taken link) {
+    Accepted accepted = links.remove(link);
+    if (accepted != null) {
+      accepted.greetingTimer().complete(false);
     }
   }
 
@@ -52,7 +81,7 @@ final class Connections implements AutoCloseable {
     boolean made = false;
     try {
       Listener.keepAlive(channel);
-      Listener.Taken link = taker.take(channel, links::remove);
+      Listener.Taken link = taker.take(channel, this::remove);
       made = true;
       return link;
     } finally {
@@ -65,6 +94,6 @@ final class Connections implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    links.forEach(Listener.Taken::close);
+    links.keySet().forEach(Listener.Taken::close);
   }
 }

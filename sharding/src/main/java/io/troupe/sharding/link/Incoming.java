@@ -93,10 +93,8 @@ final class Incoming implements Listener.Taken {
   }
 
   @Override
-  public void closeUnlessGreeted() {
-    if (!greeted) {
-      close();
-    }
+  public boolean isGreeted() {
+    return greeted;
   }
 
   @Override

@@ -23,8 +23,8 @@ final class Listener implements AutoCloseable {
   interface Taken extends AutoCloseable {
     void start();
 
-    /** Who does not say in time what it wants is not one of ours. */
-    void closeUnlessGreeted();
+    /** Whether the peer has completed the handshake and sent a valid first message. */
+    boolean isGreeted();
 
     @Override
     void close();

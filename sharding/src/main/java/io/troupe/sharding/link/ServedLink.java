@@ -82,10 +82,8 @@ final class ServedLink implements Listener.Taken {
   }
 
   @Override
-  public void closeUnlessGreeted() {
-    if (handler.isEmpty()) {
-      close();
-    }
+  public boolean isGreeted() {
+    return handler.isPresent();
   }
 
   @Override

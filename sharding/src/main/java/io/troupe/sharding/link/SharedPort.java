@@ -145,6 +145,7 @@ final class SharedPort implements AutoCloseable {
       try {
         channel.configureBlocking(false);
         channel.setOption(StandardSocketOptions.TCP_NODELAY, true);
+        Listener.keepAlive(channel); // Artery never writes, so it would not notice a dead host
         this.key = channel.register(selector, SelectionKey.OP_READ, this);
       } catch (IOException e) {
         channel.close();

@@ -1,0 +1,116 @@
+package io.troupe.sharding.link;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.lang.ref.WeakReference;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.channels.ServerSocketChannel;
+import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CountDownLatch;
+import java.util.function.Consumer;
+import org.agrona.CloseHelper;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+@Timeout(60)
+final class ConnectionsTest {
+  private static final Duration NEVER = Duration.ofHours(1);
+
+  private final ServerSocketChannel server;
+  private final List<Link> links = new ArrayList<>();
+
+  private static final class Link implements Listener.Taken {
+    final SocketChannel channel;
+    final Consumer<Listener.Taken> ended;
+    final CountDownLatch closed = new CountDownLatch(1);
+    volatile boolean isGreeted;
+
+    Link(SocketChannel channel, Consumer<Listener.Taken> ended) {
+      this.channel = channel;
+      this.ended = ended;
+    }
+
+    @Override
+    public void start() {}
+
+    @Override
+    public boolean isGreeted() {
+      return isGreeted;
+    }
+
+    @Override
+    public void close() {
+      CloseHelper.quietClose(channel);
+      ended.accept(this);
+      closed.countDown();
+    }
+  }
+
+  ConnectionsTest() throws IOException {
+    server = ServerSocketChannel.open();
+    server.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
+  }
+
+  @AfterEach
+  void stop() throws IOException {
+    server.close();
+  }
+
+  private Link link(SocketChannel channel, Consumer<Listener.Taken> ended) {
+    links.add(new Link(channel, ended));
+    return links.getLast();
+  }
+
+  private SocketChannel connect(Connections connections) throws IOException {
+    SocketChannel.open(server.getLocalAddress()).close();
+    SocketChannel accepted = server.accept();
+    connections.take(accepted);
+    return accepted;
+  }
+
+  @Test
+  void limitsTheUnfinishedHandshakesOfAHost() throws IOException {
+    try (Connections connections = new Connections(4_096, NEVER, this::link)) {
+      for (int i = 0; i < Connections.MAX_HANDSHAKES_PER_HOST; i++) {
+        assertThat(connect(connections).isOpen()).isTrue();
+      }
+      assertThat(connect(connections).isOpen()).isFalse();
+
+      links.getFirst().isGreeted = true;
+
+      assertThat(connect(connections).isOpen()).isTrue();
+    }
+  }
+
+  @Test
+  void closesALinkThatSendsNoGreeting() throws Exception {
+    try (Connections connections = new Connections(1, Duration.ofMillis(1), this::link)) {
+      connect(connections);
+
+      links.getFirst().closed.await();
+
+      assertThat(connections.hasRoom()).isTrue();
+    }
+  }
+
+  @Test
+  void doesNotRetainAClosedLink() throws IOException {
+    try (Connections connections = new Connections(1, NEVER, this::link)) {
+      connect(connections);
+      WeakReference<Link> link = new WeakReference<>(links.getFirst());
+
+      links.removeFirst().close();
+      while (link.get() != null && !Thread.currentThread().isInterrupted()) {
+        System.gc();
+      }
+
+      assertThat(link.get()).isNull();
+    }
+  }
+}
