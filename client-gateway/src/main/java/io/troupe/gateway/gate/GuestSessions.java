@@ -99,6 +99,10 @@ final class GuestSessions {
     String name = m.group(1);
     Ended dead = ended.get(name);
     if (dead != null) {
+      // A durable session still has its opens and locks under this actor.
+      if (!dead.bearer().equals(guest.id())) {
+        throw new SerializationException("the session of another client");
+      }
       return dead.actor();
     }
     StandIn known = living.computeIfAbsent(name, n -> begin(n, "", guest, tell));

@@ -23,9 +23,12 @@ import io.troupe.actors.volume.Requester;
 import io.troupe.actors.volume.Sighting;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.gateway.relay.RelayCommand;
+import io.troupe.gateway.session.SessionLeases;
+import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
@@ -83,6 +86,18 @@ record Screening(Lookout lookout) {
               : Steps.denied("changes are watched with a key for the whole volume and all users");
       case VolumeCommand.OpenFile c -> seen(c.inode(), c, found -> true);
       case VolumeCommand.Reopen c when !seesAll() -> reopen(c);
+      case VolumeCommand.RenewSession c when grant().isLimited() ->
+          Steps.ok(
+              new VolumeCommand.RenewSession(
+                  scoped(c.id().toString()),
+                  c.session(),
+                  Optional.empty(),
+                  c.verify(),
+                  c.reportedEpoch(),
+                  c.replyTo()));
+      case VolumeCommand.EndSession c
+          when grant().isLimited() && SessionLeases.isUuid(c.session()) ->
+          Steps.ok(new VolumeCommand.EndSession(scoped(c.session()).toString(), c.replyTo()));
       case VolumeCommand.ClaimLocks c -> seen(c.inode(), c, this::mayLock);
       case VolumeCommand.TellLocks c -> seen(c.inode(), c, this::mayLock);
       case VolumeCommand.FindLock c -> seen(c.inode(), c, this::mayLock);
@@ -93,6 +108,15 @@ record Screening(Lookout lookout) {
               : ChangeAuthorizer.readOnly();
       default -> Steps.ok(command);
     };
+  }
+
+  /**
+   * The id under which the MRC stores a session of this key, so that the key cannot name another
+   * client's session. It depends on the key's name, which survives a replacement of the key.
+   */
+  private UUID scoped(String session) {
+    return UUID.nameUUIDFromBytes(
+        (lookout.guest().name() + "/" + session).getBytes(StandardCharsets.UTF_8));
   }
 
   /**
