@@ -64,7 +64,13 @@ record Sizes(TreeChange tree, FileTime now) {
     long cutAt = Math.min(Math.min(sizeBytes, content), r.pendingCut().orElse(Long.MAX_VALUE));
     Attributes cut = a.withSize(sizeBytes, a.truncateEpoch() + 1).withTimes(a.atime(), now, now);
     InodeRecord next = r.with(cut).toCut(OptionalLong.of(cutAt));
+    // The recorded size may lag: a truncate to what was written must still free the preallocation.
+    boolean keepsCharge = sizeBytes > content && tree.accounts().counts(inode);
+    long charged = keepsCharge ? tree.accounts().records().chargedBytes(a) : 0;
     resized(r, next);
+    if (charged > sizeBytes) {
+      tree.accounts().preallocate(cut, charged);
+    }
     return Result.ok(next.describe());
   }
 

@@ -226,6 +226,19 @@ final class TreesAndAccountsTest {
   }
 
   @Test
+  void preallocatedQuotaOutlastsAnExtendingTruncate() {
+    limit(Account.VOLUME, new Amount(100, 0));
+    long file = volume.file("f");
+    volume.done(n -> n.vouchers().preallocate(file, 60));
+
+    volume.done(n -> n.beginTruncate(file, 10, 0));
+    assertThat(balance(Account.VOLUME).taken().bytes()).isEqualTo(60);
+
+    volume.done(n -> n.beginTruncate(file, 20, 20));
+    assertThat(balance(Account.VOLUME).taken().bytes()).isEqualTo(20);
+  }
+
+  @Test
   void preallocatedQuotaOutlastsTheCloseAndEndsWithATruncate() {
     limit(Account.VOLUME, new Amount(100, 0));
     long file = volume.file("f");
