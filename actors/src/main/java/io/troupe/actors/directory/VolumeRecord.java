@@ -3,7 +3,6 @@ package io.troupe.actors.directory;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.id.VolumeId;
-import io.troupe.actors.serialization.Added;
 import io.troupe.actors.volume.VolumePolicy;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,15 +13,9 @@ import java.util.stream.IntStream;
  * One volume of the catalog.
  *
  * @param partitions of its tree, by number; the first holds the root directory
- * @param requestId of the request that created it, or 0
  */
 public record VolumeRecord(
-    VolumeId id,
-    String name,
-    VolumePolicy policy,
-    List<PartitionRecord> partitions,
-    State state,
-    @Added long requestId) {
+    VolumeId id, String name, VolumePolicy policy, List<PartitionRecord> partitions, State state) {
   /** Where a volume is in its life. */
   public enum State {
     CREATING,
@@ -35,20 +28,6 @@ public record VolumeRecord(
     if (partitions.isEmpty()) {
       throw new IllegalArgumentException("volume " + name + " without a partition");
     }
-  }
-
-  /** A volume whose creation cannot be repeated. */
-  public VolumeRecord(
-      VolumeId id,
-      String name,
-      VolumePolicy policy,
-      List<PartitionRecord> partitions,
-      State state) {
-    this(id, name, policy, partitions, state, 0);
-  }
-
-  public VolumeRecord createdBy(long request) {
-    return new VolumeRecord(id, name, policy, partitions, state, request);
   }
 
   /** Empty where the volume has no partition of that number. */
@@ -70,14 +49,14 @@ public record VolumeRecord(
   public VolumeRecord with(int number, PartitionRecord partition) {
     List<PartitionRecord> next = new ArrayList<>(partitions);
     next.set(number, partition);
-    return new VolumeRecord(id, name, policy, next, state, requestId);
+    return new VolumeRecord(id, name, policy, next, state);
   }
 
   public VolumeRecord with(VolumePolicy other) {
-    return new VolumeRecord(id, name, other, partitions, state, requestId);
+    return new VolumeRecord(id, name, other, partitions, state);
   }
 
   public VolumeRecord in(State next) {
-    return new VolumeRecord(id, name, policy, partitions, next, requestId);
+    return new VolumeRecord(id, name, policy, partitions, next);
   }
 }

@@ -1,5 +1,6 @@
 package io.troupe.actors.fs;
 
+import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.CharsetDecoder;
@@ -25,6 +26,19 @@ public final class NameText {
       out.put((char) (RAW_BYTE + Byte.toUnsignedInt(in.get())));
     }
     return out.flip().toString();
+  }
+
+  /** The inverse of {@link #decode}. */
+  public static byte[] encode(String text) {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream(text.length());
+    for (int c : text.codePoints().toArray()) {
+      if (Character.getType(c) == Character.SURROGATE) {
+        bytes.write(c - RAW_BYTE);
+      } else {
+        bytes.writeBytes(Character.toString(c).getBytes(StandardCharsets.UTF_8));
+      }
+    }
+    return bytes.toByteArray();
   }
 
   /** Replaces the invalid bytes in a result of {@link #decode} by U+FFFD. */

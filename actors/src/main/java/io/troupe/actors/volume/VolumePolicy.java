@@ -3,6 +3,7 @@ package io.troupe.actors.volume;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.serialization.Added;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
@@ -15,8 +16,6 @@ import java.util.stream.Collectors;
  * @param durability empty where each node and client goes by its own {@code troupe.mrc.durability}:
  *     in volumes of earlier versions, and until the DIR has decided for a new one
  * @param replicas how many OSDs have each object of a new file
- * @param hasDefaultReplicas whether the caller has not chosen {@code replicas}; the client then
- *     chooses them when it creates the volume
  */
 public record VolumePolicy(
     StripingPolicy striping,
@@ -25,23 +24,17 @@ public record VolumePolicy(
     int rootGid,
     @Added Optional<MetadataDurability> durability,
     @Added int replicas,
-    @Added Set<VolumeFeature> features,
-    @Added boolean hasDefaultReplicas) {
-  public VolumePolicy {
-    replicas = Math.max(1, replicas);
-    features = Set.copyOf(features);
-  }
+    @Added Set<VolumeFeature> features) {
 
-  /** With an explicit number of replicas. */
-  public VolumePolicy(
-      StripingPolicy striping,
-      int rootMode,
-      int rootUid,
-      int rootGid,
-      Optional<MetadataDurability> durability,
-      int replicas,
-      Set<VolumeFeature> features) {
-    this(striping, rootMode, rootUid, rootGid, durability, replicas, features, false);
+  /**
+   * Marks a replica count that the caller has not chosen. It reads and compares as 1. A further
+   * component would break the record patterns in users' programs.
+   */
+  private static final int UNCHOSEN = Integer.MIN_VALUE;
+
+  public VolumePolicy {
+    replicas = replicas == UNCHOSEN ? UNCHOSEN : Math.max(1, replicas);
+    features = Set.copyOf(features);
   }
 
   /** Without features. */
@@ -62,7 +55,7 @@ public record VolumePolicy(
       int rootUid,
       int rootGid,
       Optional<MetadataDurability> durability) {
-    this(striping, rootMode, rootUid, rootGid, durability, 1, Set.of(), true);
+    this(striping, rootMode, rootUid, rootGid, durability, UNCHOSEN);
   }
 
   /** One that leaves the durability to the DIR. */
@@ -72,14 +65,7 @@ public record VolumePolicy(
 
   public VolumePolicy with(MetadataDurability newDurability) {
     return new VolumePolicy(
-        striping,
-        rootMode,
-        rootUid,
-        rootGid,
-        Optional.of(newDurability),
-        replicas,
-        features,
-        hasDefaultReplicas);
+        striping, rootMode, rootUid, rootGid, Optional.of(newDurability), replicas, features);
   }
 
   /** The same with so many copies of new files' objects. */
@@ -93,7 +79,37 @@ public record VolumePolicy(
         Arrays.stream(VolumeFeature.values())
             .filter(f -> f == feature ? isOn : features.contains(f))
             .collect(Collectors.toSet());
-    return new VolumePolicy(
-        striping, rootMode, rootUid, rootGid, durability, replicas, all, hasDefaultReplicas);
+    return new VolumePolicy(striping, rootMode, rootUid, rootGid, durability, replicas, all);
+  }
+
+  @Override
+  public int replicas() {
+    return Math.max(1, replicas);
+  }
+
+  /** Whether the client chooses the number of replicas when it creates the volume. */
+  public boolean hasDefaultReplicas() {
+    return replicas == UNCHOSEN;
+  }
+
+  private List<Object> components() {
+    return List.of(striping, rootMode, rootUid, rootGid, durability, replicas(), features);
+  }
+
+  @Override
+  public boolean equals(Object other) {
+    return other instanceof VolumePolicy policy && components().equals(policy.components());
+  }
+
+  @Override
+  public int hashCode() {
+    return components().hashCode();
+  }
+
+  @Override
+  public String toString() {
+    return ("VolumePolicy[striping=%s, rootMode=%s, rootUid=%s, rootGid=%s, durability=%s,"
+            + " replicas=%s, features=%s]")
+        .formatted(striping, rootMode, rootUid, rootGid, durability, replicas(), features);
   }
 }

@@ -2,6 +2,7 @@ package io.troupe.gateway.client;
 
 import io.troupe.gateway.watch.FileChange;
 import io.troupe.gateway.watch.TreeWatch;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -51,7 +52,16 @@ public final class TroupeWatch implements AutoCloseable {
    * no MRC answers or ENOENT where the directory is gone, it is closed: another one goes on from
    * the {@link #cursor}.
    */
-  public synchronized CompletionStage<List<FileChange>> next() {
+  public CompletionStage<List<FileChange>> next() {
+    return nextExact()
+        .thenApply(all -> new ArrayList<>(all.stream().map(FileChange::withValidPaths).toList()));
+  }
+
+  /**
+   * As {@link #next}, but paths keep the bytes that are not UTF-8, as unpaired surrogates. {@link
+   * io.troupe.actors.fs.NameText#encode} returns the bytes of such a path.
+   */
+  public synchronized CompletionStage<List<FileChange>> nextExact() {
     return closed
         ? CompletableFuture.completedFuture(List.of())
         : CompletableFuture.supplyAsync(this::await, thread)

@@ -1,6 +1,7 @@
 package io.troupe.gateway.watch;
 
 import io.troupe.actors.fs.NameText;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.Optional;
 
@@ -8,35 +9,21 @@ import java.util.Optional;
  * One change below a directory that is watched.
  *
  * @param path from that directory, which itself is the empty one; names that are not UTF-8 have
- *     replacement characters
+ *     replacement characters, unless the change comes from {@code TroupeWatch.nextExact}
  * @param from of what was {@link Kind#MOVED}
  * @param time by the clock of the MRC
  * @param cursor who watches from it hears of all that follows this change
- * @param exactPath the path without loss, as {@link NameText#decode} represents it
- * @param exactFrom the previous path in the same form
  */
 public record FileChange(
-    Kind kind,
-    String path,
-    Optional<String> from,
-    long inode,
-    Instant time,
-    String cursor,
-    String exactPath,
-    Optional<String> exactFrom) {
+    Kind kind, String path, Optional<String> from, long inode, Instant time, String cursor) {
 
-  /** Takes the exact paths, and derives those with replacement characters. */
-  public FileChange(
-      Kind kind, String path, Optional<String> from, long inode, Instant time, String cursor) {
-    this(
-        kind,
-        NameText.replaceInvalid(path),
-        from.map(NameText::replaceInvalid),
-        inode,
-        time,
-        cursor,
-        path,
-        from);
+  /** This change with U+FFFD in place of each invalid byte sequence of its paths. */
+  public FileChange withValidPaths() {
+    return new FileChange(kind, valid(path), from.map(FileChange::valid), inode, time, cursor);
+  }
+
+  private static String valid(String exact) {
+    return new String(NameText.encode(exact), StandardCharsets.UTF_8);
   }
 
   /** What has happened. */

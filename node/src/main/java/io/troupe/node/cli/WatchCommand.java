@@ -62,7 +62,7 @@ final class WatchCommand implements Callable<Integer> {
                   : volume.watch(mounted.inVolume(), since))) {
         System.err.printf("Watching %s from %s%n", path, watch.cursor());
         while (!System.out.checkError()) { // as long as anybody reads
-          await(watch.next())
+          await(watch.nextExact())
               .forEach(change -> System.out.println(json ? json(change) : line(change)));
         }
       }
@@ -97,16 +97,20 @@ final class WatchCommand implements Callable<Integer> {
 
   String line(FileChange change) {
     String names =
-        change.exactFrom().map(from -> printable(below(from)) + " -> ").orElse("")
-            + printable(below(change.exactPath()));
+        change.from().map(from -> printable(below(from)) + " -> ").orElse("")
+            + printable(below(change.path()));
     return "%s %-10s %s".formatted(change.cursor(), kind(change), names);
   }
 
   String json(FileChange change) {
     Map<String, Object> all = new LinkedHashMap<>();
     all.put("kind", kind(change));
-    Json.putPath(all, "path", below(change.exactPath()));
-    change.exactFrom().ifPresent(from -> Json.putPath(all, "from", below(from)));
+    Json.putPath(all, "path", below(change.path()));
+    change.from().ifPresent(from -> Json.putPath(all, "from", below(from)));
+    // These two fields have always had one U+FFFD per invalid sequence, not one per byte.
+    FileChange valid = change.withValidPaths();
+    all.put("path", below(valid.path()));
+    valid.from().ifPresent(from -> all.put("from", below(from)));
     all.put("inode", change.inode());
     all.put("time", change.time().toString());
     all.put("cursor", change.cursor());

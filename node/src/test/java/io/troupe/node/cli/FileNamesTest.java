@@ -48,12 +48,23 @@ final class FileNamesTest {
   }
 
   @Test
+  void watchReplacesATruncatedSequenceByOneCharacter() {
+    byte[] bytes = {(byte) 0xc3, (byte) 0xa4, (byte) 0xe2, (byte) 0x82};
+    String path = NameText.decode(bytes);
+    FileChange change =
+        new FileChange(FileChange.Kind.CREATED, path, Optional.empty(), 2, Instant.EPOCH, "c");
+
+    assertThat(NameText.encode(path)).isEqualTo(bytes);
+    assertThat(change.withValidPaths().path()).isEqualTo(Name.of(bytes).toString());
+  }
+
+  @Test
   void watchKeepsInvalidBytes() {
     String path = NameText.decode(new byte[] {'x', (byte) 0xff});
     FileChange change =
         new FileChange(FileChange.Kind.MOVED, path, Optional.of("a\\b"), 2, Instant.EPOCH, "c");
 
-    assertThat(change.path()).isEqualTo("x\uFFFD");
+    assertThat(change.withValidPaths().path()).isEqualTo("x\uFFFD");
     assertThat(new WatchCommand().line(change)).endsWith("/a\\b -> /x\\xff");
     assertThat(new WatchCommand().json(change))
         .contains("\"pathEscaped\":\"/x\\\\xff\"")

@@ -2,6 +2,9 @@ package io.troupe.node.released;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.troupe.actors.fs.StripingPolicy;
+import io.troupe.actors.volume.VolumeFeature;
+import io.troupe.actors.volume.VolumePolicy;
 import japicmp.cmp.JApiCmpArchive;
 import japicmp.cmp.JarArchiveComparator;
 import japicmp.cmp.JarArchiveComparatorOptions;
@@ -14,6 +17,8 @@ import japicmp.model.JApiCompatibilityChangeType;
 import japicmp.model.JApiParameter;
 import java.io.File;
 import java.io.IOException;
+import java.lang.classfile.Attributes;
+import java.lang.classfile.ClassFile;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -45,6 +50,10 @@ class ApiTest {
           JApiCompatibilityChangeType.METHOD_ABSTRACT_ADDED_IN_SUPERCLASS,
           JApiCompatibilityChangeType.METHOD_ABSTRACT_ADDED_IN_IMPLEMENTED_INTERFACE);
 
+  /** Records that have gained components since release 0.2. This set must not grow. */
+  private static final Set<String> KNOWN_PATTERN_BREAKS =
+      Set.of("MemberStatus", "OsdSet", "ServiceRecord", "StreamEndpoint");
+
   @TempDir Path dir;
 
   @Test
@@ -59,6 +68,37 @@ class ApiTest {
     for (Path e : earlier) {
       assertThat(broken(e, NOW)).as("%s", e).isEmpty();
     }
+  }
+
+  /** A new component breaks record patterns, which japicmp does not report. */
+  @Test
+  void recordsKeepTheirComponents() throws IOException, ClassNotFoundException {
+    Set<String> changed = new TreeSet<>();
+    try (FileSystem jar = FileSystems.newFileSystem(RECORDED.resolve("5c46062e/api.jar"))) {
+      Set<String> names = new TreeSet<>();
+      collect(jar.getPath("/"), names);
+      for (String name : names) {
+        var released =
+            ClassFile.of().parse(jar.getPath(name + ".class")).findAttribute(Attributes.record());
+        Class<?> now = Class.forName(name.replace('/', '.'), false, getClass().getClassLoader());
+        if (released.isPresent()
+            && released.get().components().size() != now.getRecordComponents().length) {
+          changed.add(now.getSimpleName());
+        }
+      }
+    }
+
+    assertThat(changed).isEqualTo(KNOWN_PATTERN_BREAKS);
+  }
+
+  @Test
+  void aPolicyWithDefaultReplicasStillEqualsOneWithOneReplica() {
+    VolumePolicy unchosen = new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0);
+    VolumePolicy one = unchosen.withReplicas(1);
+
+    assertThat(unchosen).isEqualTo(one).hasSameHashCodeAs(one).hasToString(one.toString());
+    assertThat(unchosen.with(VolumeFeature.AUDIT, true).hasDefaultReplicas()).isTrue();
+    assertThat(one.hasDefaultReplicas()).isFalse();
   }
 
   @Test

@@ -280,8 +280,8 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
             .volume(command.name())
             .filter(
                 v ->
-                    v.requestId() != 0
-                        && v.requestId() == command.requestId()
+                    command.requestId() != 0
+                        && v.id().uuid().getLeastSignificantBits() == command.requestId()
                         && v.state() != VolumeRecord.State.REMOVING);
     if (earlier.isPresent()) {
       return repeated(earlier.get(), command.replyTo());
@@ -301,13 +301,13 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
             decided(command.policy()),
             command.metadataReplicas(),
             command.partitions(),
-            new VolumeId(UUID.randomUUID()),
+            newVolumeId(command.requestId()),
             time.instant());
     return switch (plan) {
       case Result.Failed<VolumeRecord> f -> Effect().reply(command.replyTo(), f);
       case Result.Ok<VolumeRecord>(VolumeRecord volume) ->
           Effect()
-              .persist(state.with(missing).with(volume.createdBy(command.requestId())))
+              .persist(state.with(missing).with(volume))
               .thenRun(
                   next -> {
                     creators.add(volume.id(), command.replyTo());
@@ -315,6 +315,13 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
                     work.ask(volume);
                   });
     };
+  }
+
+  /** The lower half is the random id of the request, by which a repetition finds its volume. */
+  private static VolumeId newVolumeId(long requestId) {
+    UUID random = UUID.randomUUID();
+    return new VolumeId(
+        requestId == 0 ? random : new UUID(random.getMostSignificantBits(), requestId));
   }
 
   private Effect<DirectoryState> repeated(

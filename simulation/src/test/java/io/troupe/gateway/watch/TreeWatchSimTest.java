@@ -224,7 +224,7 @@ final class TreeWatchSimTest {
         volume.commit(n -> n.makeDirectory(root, name, 0755, Caller.ROOT)).orThrow().inode();
     volume.commit(n -> n.makeDirectory(made, name, 0755, Caller.ROOT));
 
-    assertThat(watch.next().stream().map(c -> NameText.escape(c.exactPath())))
+    assertThat(watch.next().stream().map(c -> NameText.escape(c.path())))
         .containsExactly("\\xfe", "\\xfe/\\xfe");
   }
 }
