@@ -69,7 +69,7 @@ final class SecondDirectory {
     if (joined && !config.getBoolean("troupe.directory.create") && DirectoryStore.isEmpty(system)) {
       throw new IllegalStateException(
           "this node has an empty directory and would give the cluster that it joined a second"
-              + " catalog; start the node that holds the directory instead, or, if there has never"
+              + " catalog; start the node that holds the DIR instead, or, if there has never"
               + " been one, this node once with -Dtroupe.directory.create=true");
     }
   }

@@ -22,7 +22,9 @@ public final class Causes {
       return Optional.of(
           said.contains("Empty client certificate chain")
               ? Security.NO_KEY
-              : "the other side does not speak TLS 1.3 as it should: " + printable(said));
+              : "TLS 1.3 failed; the peer may have timed out, or use another protocol: "
+                  + printable(
+                      failure.getCause() == null ? said : said + ": " + failure.getCause()));
     }
     return said.contains("certificate") ? Optional.of(NOT_TAKEN) : Optional.empty();
   }

@@ -247,7 +247,7 @@ final class Remote implements AutoCloseable {
       return " yet: it waits for " + node.waitsFor();
     }
     return node.serves()
-        ? ": the one there does not reach the directory; is a node with role dir running?"
+        ? ": the node gets no answer from the DIR, which may be overloaded; is a node with role dir running?"
             + " If most DIR nodes are permanently lost, see troupe recover --help"
         : " yet: it is still starting";
   }

@@ -125,7 +125,7 @@ record GuestVisit(
               ? Optional.of(
                   "has a key for "
                       + Causes.printable(grant().toString())
-                      + "; that takes one without limits")
+                      + "; this request needs an unrestricted key")
               : Optional.empty();
       case ANY_GUEST ->
           partition

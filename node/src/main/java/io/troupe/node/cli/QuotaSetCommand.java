@@ -137,12 +137,13 @@ final class QuotaSetCommand implements Callable<Integer> {
       return;
     }
     System.out.printf(
-        "%s has %s%s, and %d%s files%n",
+        "%s has %s%s, and %d%s %s%n",
         who,
         ByteSize.show(q.used().bytes()),
         q.limit().bytes() == 0 ? "" : " of " + ByteSize.show(q.limit().bytes()),
         q.used().files(),
-        q.limit().files() == 0 ? "" : " of " + q.limit().files());
+        q.limit().files() == 0 ? "" : " of " + q.limit().files(),
+        q.limit().files() == 0 && q.used().files() == 1 ? "file" : "files");
   }
 
   private Optional<Account> owner() throws IOException, InterruptedException {

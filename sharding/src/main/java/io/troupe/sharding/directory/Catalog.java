@@ -351,10 +351,10 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
   private Result<VolumeRecord> noRoom() {
     return tenure.getsRoom()
         ? Result.failed(
-            Errno.EAGAIN, "a node whose disk has room is about to serve the directory; try again")
+            Errno.EAGAIN, "a node whose disk has room is about to serve the DIR; try again")
         : Result.failed(
             Errno.ENOSPC,
-            "the disk of the node that serves the directory is nearly full, or those of most that"
+            "the disk of the node that serves the DIR is nearly full, or those of most that"
                 + " keep it");
   }
 
@@ -451,7 +451,8 @@ final class Catalog extends DurableStateBehavior<DirectoryCommand, DirectoryStat
     PartitionRecord keepers = state.keepers().orElseGet(() -> PartitionRecord.first(List.of(self)));
     List<MemberStatus> members = tenure.group().members();
     if (keepers.isReplicated() && members.isEmpty()) {
-      return Result.failed(Errno.EAGAIN, "who keeps the directory is being found out");
+      return Result.failed(
+          Errno.EAGAIN, "the DIR's membership is not known yet; try again in a few seconds");
     }
     return Result.ok(
         new KeepersStatus(

@@ -134,7 +134,7 @@ final class DirectoryCore {
           Errno.EAGAIN, "registered are " + limits.maxServices() + " services already");
     }
     if (!registered && isFull(state.with(service))) {
-      return Result.failed(Errno.EAGAIN, "the directory is full");
+      return Result.failed(Errno.EAGAIN, "the DIR is full");
     }
     Heard last = heard.get(service.node());
     Instant since =
@@ -485,7 +485,7 @@ final class DirectoryCore {
             .map(parts -> new VolumeRecord(id, name, policy, parts, VolumeRecord.State.CREATING));
     return planned instanceof Result.Ok<VolumeRecord>(VolumeRecord volume)
             && isFull(state.with(volume))
-        ? Result.failed(Errno.ENOSPC, "the directory is full")
+        ? Result.failed(Errno.ENOSPC, "the DIR is full")
         : planned;
   }
 

@@ -105,7 +105,7 @@ public final class DirectoryEntity {
 
   /** Heartbeats come again, and who wants the view asks again. */
   static void refuse(DirectoryCommand command) {
-    String why = "this node does not serve the directory";
+    String why = "this node does not serve the DIR";
     switch (command) {
       case DirectoryCommand.CreateVolume c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));
       case DirectoryCommand.RemoveVolume c -> c.replyTo().tell(Result.failed(Errno.EAGAIN, why));

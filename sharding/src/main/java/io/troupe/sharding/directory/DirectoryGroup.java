@@ -62,7 +62,7 @@ public final class DirectoryGroup implements Tenure {
   private CommitRoute route() {
     Group g = group;
     return g == null
-        ? GroupRoute.closed("this node does not take part in the directory now")
+        ? GroupRoute.closed("this node does not take part in the DIR now")
         : new GroupRoute(g);
   }
 

@@ -32,7 +32,7 @@ public final class DirectoryStore {
           .known()
           .map(
               members ->
-                  "the directory that this node knows has a log, and is on the nodes %s: start it"
+                  "the DIR that this node knows has a log, and is on the nodes %s: start it"
                           .formatted(members.nodes())
                       + " with the troupe.directory.replicas of the others, 3 if there are none");
     }

@@ -83,18 +83,18 @@ final class Founding {
   private Next follow(Optional<DirectoryMembers> mine, DirectoryMembers told) {
     if (mine.isPresent() && (!told.formed() || isAlone(mine.get()))) {
       return new Next.Refuse(
-          "the directory of this cluster is on the nodes %s, but this one knows another on %s"
+          "the DIR of this cluster is on the nodes %s, but this one knows another on %s"
               .formatted(names(told.nodes()), names(mine.get().nodes())));
     }
     if (told.formed()) {
       DirectoryMembers others = DirectoryMembers.others(told.nodes(), self);
       return others.nodes().isEmpty()
-          ? new Next.Refuse("this node kept the directory alone, and has lost it")
+          ? new Next.Refuse("this node kept the DIR alone, and has lost it")
           : new Next.Write(others);
     }
     return told.nodes().contains(self)
         ? new Next.Write(told)
-        : new Next.Wait("the directory to begin on the nodes " + names(told.nodes()));
+        : new Next.Wait("the DIR to begin on the nodes " + names(told.nodes()));
   }
 
   private boolean isAlone(DirectoryMembers mine) {
@@ -140,7 +140,7 @@ final class Founding {
 
   private static final String SECOND =
       "the nodes with role dir have an empty directory and would give the cluster that they joined"
-          + " a second catalog; start the nodes that hold the directory instead, or, if there has"
+          + " a second catalog; start the nodes that hold the DIR instead, or, if there has"
           + " never been one, these once with -Dtroupe.directory.create=true";
 
   private static Set<NodeId> sorted(Collection<NodeId> nodes) {

@@ -105,7 +105,7 @@ final class KeepingActor {
       context
           .getLog()
           .warn(
-              "event=waits detail=\"the directory is on the nodes {}; this one keeps it when it is"
+              "event=waits detail=\"the DIR is on the nodes {}; this one keeps it when it is"
                   + " taken in: troupe directory replace OLD {}, or troupe directory add {}\"",
               known,
               self,
@@ -187,7 +187,7 @@ final class KeepingActor {
       context
           .getLog()
           .warn(
-              "event=replaced detail=\"the directory is on the nodes {} now, and what this one has"
+              "event=replaced detail=\"the DIR is on the nodes {} now, and what this one has"
                   + " of it is removed; it can be taken in again, or started without role dir\"",
               keepers.members());
     }

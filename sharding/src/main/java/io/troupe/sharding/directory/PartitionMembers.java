@@ -57,10 +57,10 @@ final class PartitionMembers {
     if (state.keepers().isEmpty()) {
       return Result.failed(
           Errno.EINVAL,
-          "one node keeps the directory, without a log that others could follow; start it anew"
+          "one node keeps the DIR, without a log that others could follow; start it anew"
               + " with troupe.directory.replicas = 3 first");
     }
-    return changed(state, "the directory", Role.DIR, state.keepers().get(), change, online)
+    return changed(state, "the DIR", Role.DIR, state.keepers().get(), change, online)
         .map(changed -> changed.map(state::keptBy));
   }
 
