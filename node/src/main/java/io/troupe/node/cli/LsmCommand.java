@@ -2,7 +2,6 @@ package io.troupe.node.cli;
 
 import java.nio.file.Files;
 import java.nio.file.Path;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Model.CommandSpec;
@@ -44,6 +43,6 @@ final class LsmCommand implements Runnable {
 
   @Override
   public void run() {
-    CommandLine.usage(spec, System.out);
+    spec.commandLine().usage(System.out);
   }
 }

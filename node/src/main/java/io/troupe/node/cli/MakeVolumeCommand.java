@@ -37,14 +37,14 @@ final class MakeVolumeCommand implements Callable<Integer> {
       converter = ByteSize.ObjectSizeConverter.class,
       description =
           "object size of new files: a power of two from 4KiB to 1MiB (default:"
-              + " troupe.volume.object-size)")
+              + " 1MiB, or troupe.volume.object-size if set)")
   private @Nullable Integer objectSize;
 
   @Option(
       names = "--width",
       paramLabel = "N",
       description =
-          "number of OSDs across which each new file is striped (default: troupe.volume.width)")
+          "number of OSDs across which each new file is striped (default: 1, or troupe.volume.width if set)")
   private @Nullable Integer width;
 
   @Option(
@@ -70,7 +70,7 @@ final class MakeVolumeCommand implements Callable<Integer> {
       paramLabel = "N",
       description =
           "number of metadata partitions, 1 to 64; each can be served by a different MRC"
-              + " (default: troupe.volume.partitions)")
+              + " (default: 1, or troupe.volume.partitions if set)")
   private @Nullable Integer partitions;
 
   @Option(

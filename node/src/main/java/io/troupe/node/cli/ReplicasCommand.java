@@ -1,7 +1,6 @@
 package io.troupe.node.cli;
 
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParentCommand;
@@ -24,6 +23,6 @@ final class ReplicasCommand implements Runnable {
 
   @Override
   public void run() {
-    CommandLine.usage(spec, System.out);
+    spec.commandLine().usage(System.out);
   }
 }

@@ -75,7 +75,7 @@ public final class TroupeCommand implements Runnable {
 
   /** Parses and carries out; the exit code is returned. */
   public static int run(String... args) {
-    CommandLine line = parserFor(args);
+    CommandLine line = HelpLayout.apply(parserFor(args));
     line.setCaseInsensitiveEnumValuesAllowed(true);
     line.registerConverter(int.class, wholeNumber(Integer::parseInt));
     line.registerConverter(Integer.class, wholeNumber(Integer::parseInt));
@@ -124,7 +124,7 @@ public final class TroupeCommand implements Runnable {
 
   @Override
   public void run() {
-    CommandLine.usage(this, System.out);
+    HelpLayout.apply(new CommandLine(this)).usage(System.out);
   }
 
   /** Expected failures get one line; anything else is a defect and keeps its stack trace. */

@@ -48,7 +48,8 @@ final class UpCommand implements Callable<Integer> {
   @Option(
       names = "--port",
       paramLabel = "PORT",
-      description = "port to listen on, 0 for any free port (default: troupe.node.port)")
+      description =
+          "port to listen on, 0 for any free port (default: 2551, or troupe.node.port if set)")
   private @Nullable Integer port;
 
   @Override

@@ -7,7 +7,6 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.ArgSpec;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
-import picocli.CommandLine.Model.PositionalParamSpec;
 
 /** Renders the help texts of all subcommands as the page {@code docs/reference/commands.md}. */
 final class CommandReference {
@@ -63,7 +62,8 @@ final class CommandReference {
   private void command(CommandSpec command) {
     page.append(
         "\n## %s\n\n    %s\n\n%s\n"
-            .formatted(command.qualifiedName(), synopsis(command), description(command)));
+            .formatted(
+                command.qualifiedName(), HelpLayout.synopsis(command), description(command)));
     arguments(command, argument -> !argument.inherited() && !isHelp(argument));
     if (!command.usageMessage().exitCodeList().isEmpty()) {
       page.append("\n| exit status | meaning |\n|---|---|\n");
@@ -78,21 +78,6 @@ final class CommandReference {
     return argument instanceof OptionSpec option && (option.usageHelp() || option.versionHelp());
   }
 
-  private static String synopsis(CommandSpec command) {
-    StringBuilder line = new StringBuilder(command.qualifiedName());
-    if (!command.subcommands().isEmpty()) {
-      line.append(command.userObject() instanceof Runnable ? " SUBCOMMAND" : " [SUBCOMMAND]");
-    }
-    command.options().stream()
-        .filter(option -> option.required() && option.group() == null)
-        .forEach(option -> line.append(' ').append(label(option)));
-    line.append(" [OPTIONS]");
-    for (PositionalParamSpec parameter : command.positionalParameters()) {
-      line.append((parameter.required() ? " %s" : " [%s]").formatted(parameter.paramLabel()));
-    }
-    return line.toString();
-  }
-
   private void arguments(CommandSpec command, Predicate<ArgSpec> shown) {
     List<ArgSpec> arguments =
         Stream.<ArgSpec>concat(command.positionalParameters().stream(), command.options().stream())
@@ -104,15 +89,9 @@ final class CommandReference {
     for (ArgSpec argument : arguments) {
       page.append(
           "| `%s` | %s |\n"
-              .formatted(label(argument).replace("|", "\\|"), text(argument.description())));
+              .formatted(
+                  HelpLayout.label(argument).replace("|", "\\|"), text(argument.description())));
     }
-  }
-
-  private static String label(ArgSpec argument) {
-    return argument instanceof OptionSpec option
-        ? String.join(", ", option.names())
-            + (option.arity().max() == 0 ? "" : " " + option.paramLabel())
-        : argument.paramLabel();
   }
 
   private static String description(CommandSpec command) {

@@ -1,0 +1,67 @@
+package io.troupe.node.cli;
+
+import java.util.stream.Stream;
+import picocli.CommandLine.Model.CommandSpec;
+
+/** The example command lines of {@code --help}. */
+final class HelpExamples {
+  static final String ALL =
+      """
+      troupe up --mount /mnt/home
+      troupe node --roles dir,mrc,osd --data /data/troupe --host head
+      troupe node --join @token --data /data/troupe
+      troupe mkvol home --replicas 3 --node head
+      troupe lsvol --node head
+      troupe chvol home --audit on
+      troupe rmvol scratch
+      troupe mount home /mnt/home --node head --key laptop.pem --background
+      troupe umount /mnt/home
+      troupe remount /mnt/home
+      troupe watch /mnt/home/inbox
+      troupe info /mnt/home/disk.img
+      troupe check home /physics
+      troupe partition list home
+      troupe partition move home/0 node2:2551
+      troupe partition add home node4:2551
+      troupe partition remove home node3:2551
+      troupe partition replace home node3:2551 node4:2551
+      troupe replicas set -r /mnt/home/physics 3
+      troupe directory list
+      troupe directory move node2:2551
+      troupe directory add node4:2551
+      troupe directory remove node3:2551
+      troupe directory replace node3:2551 node4:2551
+      troupe osd list
+      troupe osd drain node3:2551
+      troupe osd undrain node3:2551
+      troupe osd remove node3:2551
+      troupe decommission node3:2551
+      troupe invite --roles osd
+      troupe login @login.txt
+      troupe client create laptop
+      troupe client create lab1 --volume home:/physics --map-users 1000=2001
+      troupe key list
+      troupe key revoke laptop
+      troupe quota home
+      troupe quota set home:/physics --bytes 100GiB
+      troupe quota set home --user alice --files 1000000
+      troupe audit home --json
+      troupe status --node head
+      troupe doctor --data /data/troupe
+      troupe config --changed --config troupe.conf
+      troupe lsm verify /data/troupe
+      troupe lsm repair /data/troupe
+      troupe lsm dump /data/troupe
+      troupe lsm stats /data/troupe
+      """;
+
+  private HelpExamples() {}
+
+  /** The examples of a subcommand and of those below it. */
+  static Stream<String> of(CommandSpec command) {
+    String prefix = command.qualifiedName() + " ";
+    return command.parent() == null
+        ? Stream.empty()
+        : ALL.lines().filter(line -> (line + " ").startsWith(prefix));
+  }
+}
