@@ -322,6 +322,13 @@ class MountedOperationsTest {
     assertThat(Shell.run(d, "python3 - <<'E' && echo done\n" + program + "E")).isEqualTo("done");
   }
 
+  /** Linux never passes such a lock to FUSE, so it cannot reach other mounts. */
+  @Test
+  void flockOnADirectoryExcludesProgramsOfTheSameMount() {
+    assertThat(Shell.run(d, "flock . flock -n . true || echo refused; flock -n . echo free"))
+        .isEqualTo("refused\nfree");
+  }
+
   @Test
   void locksHoldBetweenProcessesAndEndWithThem() {
     python(

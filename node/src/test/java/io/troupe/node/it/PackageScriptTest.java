@@ -1,0 +1,37 @@
+package io.troupe.node.it;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** The packaging script, in a checkout whose programs are stubs. */
+final class PackageScriptTest {
+  @Test
+  void aFailedTrainingLeavesNoPackage(@TempDir Path dir) {
+    Shell.run(
+        dir,
+        "mkdir -p node/src && cp -r '%s' node/src".formatted(Path.of("src/dist").toAbsolutePath()));
+    Shell.run(
+        dir,
+        """
+        mkdir bin docs
+        touch application.conf LICENSE README.md CHANGELOG.md troupe-node-1-all.jar
+        touch bin/mount.troupe bin/jlink
+        echo "echo java.home = $PWD" >bin/troupe
+        echo 'shift 2; mkdir META-INF; touch "$@"' >bin/jar
+        echo 'exit 1' >bin/train
+        chmod +x bin/*
+        """);
+
+    Shell.Outcome outcome =
+        Shell.attempt(
+            dir,
+            "TROUPE_CACHE= TROUPE_RUNTIME=no node/src/dist/package ./troupe-node-1-all.jar out");
+
+    assertThat(outcome.output()).contains("bin/train failed");
+    assertThat(outcome.status()).isOne();
+    assertThat(dir.resolve("out")).isEmptyDirectory();
+  }
+}
