@@ -51,6 +51,56 @@ public final class Opcode {
 
   private Opcode() {}
 
+  /** The name of an operation, for logs. */
+  public static String name(int opcode) {
+    return switch (opcode) {
+      case LOOKUP -> "lookup";
+      case FORGET -> "forget";
+      case GETATTR -> "getattr";
+      case SETATTR -> "setattr";
+      case READLINK -> "readlink";
+      case SYMLINK -> "symlink";
+      case MKNOD -> "mknod";
+      case MKDIR -> "mkdir";
+      case UNLINK -> "unlink";
+      case RMDIR -> "rmdir";
+      case RENAME -> "rename";
+      case LINK -> "link";
+      case OPEN -> "open";
+      case READ -> "read";
+      case WRITE -> "write";
+      case STATFS -> "statfs";
+      case RELEASE -> "release";
+      case FSYNC -> "fsync";
+      case SETXATTR -> "setxattr";
+      case GETXATTR -> "getxattr";
+      case LISTXATTR -> "listxattr";
+      case REMOVEXATTR -> "removexattr";
+      case FLUSH -> "flush";
+      case INIT -> "init";
+      case OPENDIR -> "opendir";
+      case READDIR -> "readdir";
+      case RELEASEDIR -> "releasedir";
+      case FSYNCDIR -> "fsyncdir";
+      case GETLK -> "getlk";
+      case SETLK -> "setlk";
+      case SETLKW -> "setlkw";
+      case ACCESS -> "access";
+      case CREATE -> "create";
+      case INTERRUPT -> "interrupt";
+      case DESTROY -> "destroy";
+      case BATCH_FORGET -> "batch_forget";
+      case FALLOCATE -> "fallocate";
+      case READDIRPLUS -> "readdirplus";
+      case RENAME2 -> "rename2";
+      case LSEEK -> "lseek";
+      case COPY_FILE_RANGE -> "copy_file_range";
+      case TMPFILE -> "tmpfile";
+      case STATX -> "statx";
+      default -> Integer.toString(opcode);
+    };
+  }
+
   /**
    * Whether a request asks for an entry that is to be there already: only then can a name be what
    * is missing. All others name inodes by number, or make an entry.

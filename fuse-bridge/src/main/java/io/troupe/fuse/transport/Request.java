@@ -79,6 +79,7 @@ public final class Request {
   private @Nullable Channel channel;
   private int length;
   private int opcode;
+  private long receivedNanos;
   private long unique;
   private long nodeId;
   private long root = FileId.ROOT_INODE;
@@ -318,6 +319,7 @@ public final class Request {
       LOG.error("reply refused: opcode={} inode={} bytes={} errno={}", opcode, nodeId, bytes, -r);
     }
     whenReplied.run();
+    pool.slowRequests().replied(opcode, nodeId(), -error, receivedNanos);
     return r == 0;
   }
 
@@ -340,6 +342,7 @@ public final class Request {
       throw new IOException(
           "the kernel sent a request of " + n + " bytes with another length in it");
     }
+    receivedNanos = pool.slowRequests().now();
     length = n;
     opcode = RequestHeader.opcode(memory, START);
     unique = RequestHeader.unique(memory, START);

@@ -12,6 +12,7 @@ import java.time.Duration;
 public final class RequestPool implements AutoCloseable {
   private final Arena arena = Arena.ofShared();
   private final Request[] free;
+  private final SlowRequestLog slowRequests = new SlowRequestLog();
   private int count;
 
   public RequestPool(int requests) {
@@ -22,6 +23,10 @@ public final class RequestPool implements AutoCloseable {
           new Request(this, memory.asSlice((long) i * Request.MEMORY_BYTES, Request.MEMORY_BYTES));
     }
     count = requests;
+  }
+
+  SlowRequestLog slowRequests() {
+    return slowRequests;
   }
 
   /** Takes one, waits while there is none. Waiting ends since every request does. */
