@@ -70,3 +70,42 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 85m
         exp_samples: []
+
+  - name: a nearly full quota raises one alert, however many nodes report it
+    interval: 1m
+    input_series:
+      - {series: 'troupe_quota_used_bytes{instance="a",id="1"}', values: 95x20}
+      - {series: 'troupe_quota_limit_bytes{instance="a",id="1"}', values: 100x20}
+      - {series: 'troupe_quota_used_bytes{instance="b",id="1"}', values: 95x20}
+      - {series: 'troupe_quota_limit_bytes{instance="b",id="1"}', values: 100x20}
+      - {series: 'troupe_quota_used_bytes{instance="a",id="2"}', values: 10x20}
+      - {series: 'troupe_quota_limit_bytes{instance="a",id="2"}', values: 100x20}
+      - {series: 'troupe_quota_used_files{instance="a",id="2"}', values: 91x20}
+      - {series: 'troupe_quota_limit_files{instance="a",id="2"}', values: 100x20}
+      - {series: 'troupe_quota_used_bytes{instance="a",id="3"}', values: 90x20}
+      - {series: 'troupe_quota_limit_bytes{instance="a",id="3"}', values: 100x20}
+    promql_expr_test:
+      - expr: count by (alertname, id) (ALERTS{alertstate="firing"})
+        eval_time: 16m
+        exp_samples:
+          - {labels: '{alertname="TroupeQuotaNearlyFull",id="1"}', value: 1}
+          - {labels: '{alertname="TroupeQuotaNearlyFull",id="2"}', value: 1}
+
+  - name: lasting errors and delays raise alerts, but a failover, missing files and idleness do not
+    interval: 1m
+    input_series:
+      - {series: 'troupe_operations_total{instance="bad",outcome="error"}', values: 0+1x30}
+      - {series: 'troupe_operations_total{instance="good",outcome="error"}', values: 0x16 50x13}
+      - {series: 'troupe_operations_total{instance="good",outcome="rejected"}', values: 0+99x30}
+      - {series: 'troupe_operation_duration_seconds_bucket{instance="bad",le="0.25"}', values: 0+80x30}
+      - {series: 'troupe_operation_duration_seconds_count{instance="bad"}', values: 0+100x30}
+      - {series: 'troupe_operation_duration_seconds_bucket{instance="good",le="0.25"}', values: 0+99x30}
+      - {series: 'troupe_operation_duration_seconds_count{instance="good"}', values: 0+100x30}
+      - {series: 'troupe_operation_duration_seconds_bucket{instance="idle",le="0.25"}', values: 0+0x30}
+      - {series: 'troupe_operation_duration_seconds_count{instance="idle"}', values: 0+0x30}
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - {labels: '{alertname="TroupeOperationsFailing",instance="bad"}', value: 1}
+          - {labels: '{alertname="TroupeOperationsSlow",instance="bad"}', value: 1}

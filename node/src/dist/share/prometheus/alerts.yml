@@ -81,3 +81,28 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Changes on {{ $labels.instance }} had to wait for a quorum; run troupe status."
+
+      - alert: TroupeQuotaNearlyFull
+        expr: >
+          max by (job, volume, kind, id) (troupe_quota_used_bytes / troupe_quota_limit_bytes) > 0.9
+          or max by (job, volume, kind, id) (troupe_quota_used_files / troupe_quota_limit_files) > 0.9
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "A {{ $labels.kind }} quota is over 90% full; run troupe quota {{ $labels.volume }}."
+
+      - alert: TroupeOperationsFailing
+        expr: sum by (job, instance) (rate(troupe_operations_total{outcome="error"}[5m])) > 0
+        for: 10m
+        labels: {severity: critical}
+        annotations:
+          summary: "Operations on {{ $labels.instance }} keep failing or timing out; check its log."
+
+      - alert: TroupeOperationsSlow
+        expr: >
+          sum by (job, instance, operation) (rate(troupe_operation_duration_seconds_bucket{le="0.25"}[5m]))
+          / sum by (job, instance, operation) (rate(troupe_operation_duration_seconds_count[5m])) < 0.9
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "Over 10% of {{ $labels.operation }} operations on {{ $labels.instance }} take more than 250 ms; check its disk and load."

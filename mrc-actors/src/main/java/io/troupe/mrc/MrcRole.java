@@ -6,6 +6,7 @@ import io.troupe.actors.file.FileCommand;
 import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.metrics.ClientActivity;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.group.GroupStart;
@@ -82,7 +83,7 @@ public final class MrcRole {
     return List.of(
         new Hosting<>(
             EntityTypes.VOLUME,
-            context -> behaviorOf(EntityIds.volume(context.getEntityId())),
+            context -> metered(behaviorOf(EntityIds.volume(context.getEntityId()))),
             new VolumeEntity.Stop(),
             NEVER_PUSHED_OUT,
             DISPATCHER),
@@ -123,6 +124,10 @@ public final class MrcRole {
       entities().askForNewer();
     }
     return known;
+  }
+
+  private Behavior<VolumeCommand> metered(Behavior<VolumeCommand> volume) {
+    return ClientActivity.of(system).map(a -> new MetadataMeter(a).around(volume)).orElse(volume);
   }
 
   private Behavior<VolumeCommand> behaviorOf(PartitionId partition) {

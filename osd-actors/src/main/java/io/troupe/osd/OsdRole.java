@@ -7,6 +7,7 @@ import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.metrics.ClientActivity;
 import io.troupe.actors.replica.ReplicaCommand;
 import io.troupe.actors.security.Bearer;
 import io.troupe.actors.stream.ObjectRequest;
@@ -90,6 +91,7 @@ public final class OsdRole implements AutoCloseable {
   private final ReadSharing sharing;
   private final long openedAt = System.nanoTime();
   private final LongAdder clientRequests = new LongAdder();
+  private final Optional<DataMeter> meter;
   private final AtomicBoolean closed = new AtomicBoolean();
   private @Nullable ObjectStreamServer server;
   private volatile @Nullable OsdSets sets;
@@ -109,6 +111,7 @@ public final class OsdRole implements AutoCloseable {
       ObjectStore store,
       Executor disk) {
     this.system = system;
+    this.meter = ClientActivity.of(system).map(DataMeter::new);
     this.objects = objects;
     this.osd = osd;
     this.settings = settings;
@@ -157,9 +160,12 @@ public final class OsdRole implements AutoCloseable {
         EntityTypes.REPLICA,
         context -> {
           EntityIds.ReplicaId id = EntityIds.replica(context.getEntityId());
-          return Behaviors.intercept(
-              () -> new ToCopier(id.file()),
-              replica(id, self -> context.getShard().tell(new ClusterSharding.Passivate<>(self))));
+          Behavior<ReplicaCommand> entity =
+              Behaviors.intercept(
+                  () -> new ToCopier(id.file()),
+                  replica(
+                      id, self -> context.getShard().tell(new ClusterSharding.Passivate<>(self))));
+          return meter.isEmpty() ? entity : meter.get().around(id.file(), entity);
         },
         new ReplicaEntity.Stop(),
         settings.maxActive(),
@@ -301,7 +307,8 @@ public final class OsdRole implements AutoCloseable {
               if (!OsdSets.isSegment(request.file()) || request.referral().isPresent()) {
                 clientRequests.increment();
               }
-              dispatch(new ObjectTask(request, payload, responder), entities, capabilities);
+              ObjectTask task = new ObjectTask(request, payload, responder);
+              dispatch(meter.isEmpty() ? task : meter.get().meter(task), entities, capabilities);
             });
     server = started;
     return started.endpoint();

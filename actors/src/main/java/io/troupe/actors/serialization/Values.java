@@ -3,6 +3,7 @@ package io.troupe.actors.serialization;
 import com.esotericsoftware.kryo.kryo5.Kryo;
 import com.esotericsoftware.kryo.kryo5.io.Input;
 import com.esotericsoftware.kryo.kryo5.io.Output;
+import io.troupe.actors.metrics.MeteredReply;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
@@ -216,7 +217,7 @@ final class Values {
 
   void writeActor(Kryo kryo, Output out, ActorRef<?> ref) {
     boolean asks = ref.equals(asker(kryo));
-    writeText(out, asks ? "" : resolver().toSerializationFormat(ref));
+    writeText(out, asks ? "" : resolver().toSerializationFormat(MeteredReply.unwrap(ref)));
   }
 
   ActorRef<?> readActor(Kryo kryo, Input in) {

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 
 /**
  * The payloads of a {@link ObjectRequest.Kind#BATCH} request and of its reply: reads and writes of
@@ -168,6 +169,19 @@ public final class ObjectBatch {
       out.put(s.bytes.asByteBuffer());
     }
     return MemorySegment.ofBuffer(out.clear());
+  }
+
+  /** Visits the members that a well-formed reply has not declined. */
+  public void forEachServed(MemorySegment reply, Consumer<ObjectRequest> action) {
+    ByteBuffer in = view(reply);
+    int at = 0;
+    for (Member m : members) {
+      if (in.get(at) != 0) {
+        action.accept(m.request());
+        at += m.isWrite() ? 0 : m.request().lengthBytes();
+      }
+      at += ENTRY_BYTES;
+    }
   }
 
   /**

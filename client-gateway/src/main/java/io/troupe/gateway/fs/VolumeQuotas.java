@@ -22,7 +22,6 @@ import io.troupe.gateway.ports.ClusterPort;
 import io.troupe.gateway.ports.Mrc;
 import java.time.Duration;
 import java.util.ArrayDeque;
-import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
@@ -248,21 +247,7 @@ public final class VolumeQuotas {
 
   /** All accounts that have a limit or use anything; none before the volume's first quota. */
   public List<Quota> list() {
-    Map<Account, Quota> all =
-        new TreeMap<>(Comparator.comparing(Account::kind).thenComparing(Account::id));
-    for (PartitionId partition : record().partitionIds()) {
-      for (List<Quota> page = list(partition, Optional.empty());
-          !page.isEmpty();
-          page = list(partition, Optional.of(page.getLast().account()))) {
-        page.forEach(
-            q ->
-                all.merge(
-                    q.account(),
-                    partition.number() == 0 ? q : new Quota(q.account(), Amount.NONE, q.used()),
-                    Quota::and));
-      }
-    }
-    return all.values().stream().filter(q -> !q.limit().isNone() || !q.used().isNone()).toList();
+    return Quota.sum(record().partitionIds(), this::list);
   }
 
   private List<Quota> list(PartitionId partition, Optional<Account> after) {

@@ -18,6 +18,7 @@ import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 
 /**
@@ -577,5 +578,10 @@ public final class Grants {
       }
     }
     return all;
+  }
+
+  /** The sessions of the holders, including those of idle mounts. */
+  public Stream<ActorRef<SessionEvent>> sessions() {
+    return holders.values().stream().flatMap(holder -> holder.session.stream());
   }
 }

@@ -5,6 +5,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.DirectoryEntry;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.metrics.MeteredReply;
 import io.troupe.actors.volume.DirectoryPage;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.mrc.namespace.Namespace;
@@ -57,7 +58,8 @@ public final class Names {
   /** Who has the inode answers. */
   private void follow(long inode, ActorRef<Result<Attributes>> replyTo) {
     others.tell(
-        PartitionId.ofInode(partition.volume(), inode), new VolumeCommand.Follow(inode, replyTo));
+        PartitionId.ofInode(partition.volume(), inode),
+        new VolumeCommand.Follow(inode, MeteredReply.forwarded(replyTo)));
   }
 
   /** The same for a listing, of which this partition says what is given. */

@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.apache.pekko.actor.typed.ActorRef;
@@ -206,5 +207,10 @@ final class OpenCounts {
         });
     free.forEach(files::remove);
     return free;
+  }
+
+  /** A view of the sessions that have a file open. */
+  Set<ActorRef<SessionEvent>> openers() {
+    return clients.keySet();
   }
 }

@@ -597,4 +597,8 @@ final class Opens implements Batches.Openers {
               }
             }));
   }
+
+  Set<ActorRef<SessionEvent>> openers() {
+    return openCounts.openers();
+  }
 }

@@ -9,6 +9,8 @@ import io.troupe.actors.id.Epoch;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.actors.lease.LeaseCommand;
 import io.troupe.actors.lease.LeaseReply;
+import io.troupe.actors.metrics.ClientActivity;
+import io.troupe.actors.session.SessionEvent;
 import io.troupe.actors.volume.Incarnation;
 import io.troupe.actors.volume.VolumeCommand;
 import io.troupe.lsm.Store;
@@ -23,9 +25,12 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.typed.ActorRef;
 import org.apache.pekko.actor.typed.Behavior;
 import org.apache.pekko.actor.typed.ChildFailed;
+import org.apache.pekko.actor.typed.PostStop;
 import org.apache.pekko.actor.typed.Props;
 import org.apache.pekko.actor.typed.Terminated;
 import org.apache.pekko.actor.typed.javadsl.ActorContext;
@@ -291,6 +296,7 @@ public final class VolumeEntity {
     return Behaviors.receive(VolumeCommand.class)
         .onAnyMessage(this::receive)
         .onSignal(Terminated.class, this::committerEnded)
+        .onSignal(PostStop.class, signal -> stopped())
         .build();
   }
 
@@ -331,6 +337,8 @@ public final class VolumeEntity {
       case Renew r -> {
         tenure.claim();
         followDirectory();
+        reportSessions(
+            Stream.concat(served.opens().openers().stream(), served.grants().sessions()));
       }
       case Begin b -> {}
       case Journal.Told(Committer.Committed c) -> batches.committed();
@@ -342,6 +350,16 @@ public final class VolumeEntity {
       case Stop s -> stopping = true;
       default -> context.getLog().warn("event=unknown message={}", command);
     }
+  }
+
+  private void reportSessions(Stream<ActorRef<SessionEvent>> sessions) {
+    ClientActivity.of(context.getSystem())
+        .ifPresent(a -> a.reportSessions(partition, sessions.collect(Collectors.toSet())));
+  }
+
+  private Behavior<VolumeCommand> stopped() {
+    reportSessions(Stream.empty());
+    return Behaviors.same();
   }
 
   private void followDirectory() {

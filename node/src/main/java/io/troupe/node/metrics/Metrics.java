@@ -10,12 +10,16 @@ import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.metrics.ClientActivity;
+import io.troupe.actors.quota.Quota;
 import io.troupe.lsm.StoreStats;
 import io.troupe.node.config.ConfigurationException;
 import io.troupe.osd.store.Scrubber;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
+import java.util.Locale;
+import java.util.Map;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 import java.util.function.ToDoubleFunction;
@@ -34,7 +38,9 @@ public final class Metrics implements AutoCloseable {
       Supplier<StoreStats> store,
       DoubleSupplier incompletePartitions,
       Supplier<Scrubber.Found> content,
-      DoubleSupplier readsForOthers) {}
+      DoubleSupplier readsForOthers,
+      ClientActivity activity,
+      Supplier<Map<String, List<Quota>>> quotas) {}
 
   private Metrics(InetSocketAddress address, Sources sources) throws IOException {
     node(sources);
@@ -46,6 +52,8 @@ public final class Metrics implements AutoCloseable {
         "troupe_osd_reads_for_others_total",
         "Client reads that this OSD served on behalf of a replica set's master.",
         sources.readsForOthers());
+    clients(sources.activity());
+    registry.register(new QuotaCollector(sources.quotas()));
     JvmMetrics.builder().register(registry);
     this.warnings = WarningCounter.follow(registry);
     this.server =
@@ -105,6 +113,26 @@ public final class Metrics implements AutoCloseable {
         "troupe_node_incomplete_partitions",
         "Replicated partitions on which this node has not caught up.",
         sources.incompletePartitions());
+  }
+
+  static String label(Enum<?> value) {
+    return value.name().toLowerCase(Locale.ROOT);
+  }
+
+  private void clients(ClientActivity activity) {
+    registry.register(new ActivityCollector(activity));
+    gauge(
+        "troupe_sessions",
+        "Client sessions at the partitions that this MRC serves.",
+        () -> (double) activity.sessionCount());
+    counter(
+        "troupe_client_read_bytes_total",
+        "File data that clients have read from this OSD.",
+        activity.readBytes()::doubleValue);
+    counter(
+        "troupe_client_written_bytes_total",
+        "File data that clients have written to this OSD, without replication.",
+        activity.writtenBytes()::doubleValue);
   }
 
   private void cluster(Supplier<DirectoryView> view) {

@@ -16,6 +16,7 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.StripingPolicy;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
+import io.troupe.actors.metrics.ClientActivity;
 import io.troupe.actors.security.Security;
 import io.troupe.actors.stream.StreamSettings;
 import io.troupe.actors.volume.MetadataDurability;
@@ -35,6 +36,7 @@ import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.mrc.MrcRole;
 import io.troupe.node.config.Part;
 import io.troupe.node.metrics.Metrics;
+import io.troupe.node.metrics.QuotaReader;
 import io.troupe.osd.OsdRole;
 import io.troupe.osd.store.ObjectStore;
 import io.troupe.osd.store.Scrubber;
@@ -438,7 +440,9 @@ public final class NodeRuntime implements AutoCloseable {
                       store::stats,
                       () -> behind().partitions(),
                       () -> osd.map(OsdRole::found).orElse(Scrubber.Found.NOTHING),
-                      () -> osd.map(OsdRole::readsForOthers).orElse(0L))));
+                      () -> osd.map(OsdRole::readsForOthers).orElse(0L),
+                      ClientActivity.of(system).orElseThrow(),
+                      new QuotaReader(registry, entities, SCRAPE_LIMIT)::read)));
     }
     return this;
   }

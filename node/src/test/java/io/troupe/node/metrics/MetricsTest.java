@@ -9,6 +9,10 @@ import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.ServiceStatus;
 import io.troupe.actors.directory.ViewVersion;
 import io.troupe.actors.id.NodeId;
+import io.troupe.actors.metrics.ClientActivity;
+import io.troupe.actors.quota.Account;
+import io.troupe.actors.quota.Amount;
+import io.troupe.actors.quota.Quota;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
 import io.troupe.node.config.ConfigurationException;
@@ -21,10 +25,12 @@ import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -54,7 +60,15 @@ class MetricsTest {
 
   private static Metrics.Sources sources(Store store) {
     return new Metrics.Sources(
-        NODE, MetricsTest::view, List::of, store::stats, () -> 2, () -> FOUND, () -> 4);
+        NODE,
+        MetricsTest::view,
+        List::of,
+        store::stats,
+        () -> 2,
+        () -> FOUND,
+        () -> 4,
+        new ClientActivity(),
+        () -> Map.of("home", List.of(new Quota(Account.VOLUME, new Amount(9, 9), Amount.NONE))));
   }
 
   private static String get(int port) throws IOException, InterruptedException {
@@ -94,7 +108,7 @@ class MetricsTest {
   @Test
   void aFreshNodeHasEverySeriesThatTheAlertRulesUse() throws Exception {
     List<String> used =
-        Pattern.compile("troupe_\\w+|event=\"[a-z-]+\"")
+        Pattern.compile("troupe_\\w+|(event|outcome|le)=\"[^\"]+\"")
             .matcher(Files.readString(Path.of("src/dist/share/prometheus/alerts.yml")))
             .results()
             .map(MatchResult::group)
@@ -123,9 +137,28 @@ class MetricsTest {
                           },
                           () -> 0,
                           () -> FOUND,
-                          () -> 4)))
+                          () -> 4,
+                          new ClientActivity(),
+                          Map::of)))
           .isInstanceOf(ConfigurationException.class)
           .hasMessageContaining(wrong);
     }
+  }
+
+  @Test
+  void exportsOnlyTheFullestQuotas() {
+    List<Quota> quotas =
+        IntStream.rangeClosed(0, QuotaCollector.MAX_QUOTAS)
+            .mapToObj(i -> new Quota(Account.ofUser(i), Amount.ofBytes(5000), Amount.ofBytes(i)))
+            .toList();
+
+    List<String> ids =
+        new QuotaCollector(() -> Map.of("home", quotas))
+            .collect().stream()
+                .flatMap(family -> family.getDataPoints().stream())
+                .map(point -> String.valueOf(point.getLabels().get("id")))
+                .toList();
+
+    assertThat(ids).hasSize(2 * QuotaCollector.MAX_QUOTAS).doesNotContain("0");
   }
 }

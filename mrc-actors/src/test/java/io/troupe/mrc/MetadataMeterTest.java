@@ -1,0 +1,56 @@
+package io.troupe.mrc;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.delegation.Deferred;
+import io.troupe.actors.delegation.Taken;
+import io.troupe.actors.errors.Result;
+import io.troupe.actors.fs.Attributes;
+import io.troupe.actors.fs.FileTime;
+import io.troupe.actors.fs.Name;
+import io.troupe.actors.metrics.ClientActivity;
+import io.troupe.actors.metrics.MeteredReply;
+import io.troupe.actors.metrics.OperationKind;
+import io.troupe.actors.metrics.OperationOutcome;
+import io.troupe.actors.volume.VolumeCommand;
+import java.util.Collections;
+import java.util.List;
+import org.apache.pekko.actor.testkit.typed.javadsl.TestInbox;
+import org.junit.jupiter.api.Test;
+
+final class MetadataMeterTest {
+  private final ClientActivity activity = new ClientActivity();
+  private final MetadataMeter meter = new MetadataMeter(activity);
+
+  @Test
+  void countsTheChangesOfAWriteBackBatchAsFarAsTheyWereTaken() {
+    TestInbox<Result<Taken>> client = TestInbox.create();
+    Deferred unlink = new Deferred.Unlink(FileTime.EPOCH, 1, Name.of("a"), 2);
+    var batch =
+        new VolumeCommand.HandOver(
+            1,
+            10,
+            Collections.nCopies(5, unlink),
+            List.of(),
+            client.getRef().unsafeUpcast(),
+            client.getRef());
+    Result<Taken> reply = Result.ok(new Taken(12, List.of(), true, 12));
+
+    ((VolumeCommand.HandOver) meter.meter(batch)).replyTo().tell(reply);
+
+    client.expectMessage(reply);
+    assertThat(activity.stats(OperationKind.UNLINK).count(OperationOutcome.OK)).isEqualTo(2);
+    assertThat(activity.stats(OperationKind.UNLINK).count(OperationOutcome.ERROR)).isOne();
+  }
+
+  @Test
+  void aLookupThatAnotherPartitionAnswersCountsOnce() {
+    TestInbox<Result<Attributes>> client = TestInbox.create();
+    var lookup =
+        (VolumeCommand.Lookup)
+            meter.meter(new VolumeCommand.Lookup(1, Name.of("a"), client.getRef()));
+
+    assertThat(MeteredReply.forwarded(lookup.replyTo())).isSameAs(client.getRef());
+    assertThat(activity.stats(OperationKind.LOOKUP).count(OperationOutcome.OK)).isOne();
+  }
+}
