@@ -72,6 +72,7 @@ final class FlushSim {
 
   private long nextLossNanos;
   private final List<Throwable> failures = new ArrayList<>();
+  private int opens;
   private int troubles;
   private int underWay;
   private long changedAtNanos;
@@ -152,6 +153,7 @@ final class FlushSim {
           opened -> {
             if (opened instanceof Result.Ok<OpenedFile>(OpenedFile o)) {
               handle = o.handle();
+              opens++;
               sim.soon(this::change);
               sim.soon(this::change);
               sim.soon(this::flush);
@@ -405,6 +407,26 @@ final class FlushSim {
       sim.soon(this::befall);
     }
     settle();
+    recoverAndCheck();
+  }
+
+  /** The MRC is offline from the opens until the last flush has failed, and no write follows. */
+  void runWithMrcOutage() {
+    while (opens < clients.size() && sim.step()) {
+      steps++;
+    }
+    cluster.isMrcAway = true;
+    settle();
+    clients.forEach(Client::flush);
+    settle();
+
+    cluster.isMrcAway = false;
+    clients.forEach(Client::flush);
+    settle();
+    recoverAndCheck();
+  }
+
+  private void recoverAndCheck() {
     cluster.lossPercent = 0;
     cluster.isMrcAway = false;
     sets.forEach(SimSet::mendWays);

@@ -99,14 +99,25 @@ final class FlushSimTest {
     "TELL_WRITES_OF_A_LOSS, 345",
     "COUNT_WRITES_OF_THEIR_EPOCH, 2491",
     "WAIT_FOR_TRUNCATE, 3040",
-    "REPORT_AGAIN, 5239",
     "FLUSH_IN_TURN, 84",
-    "SYNC_REWRITES, 152"
+    "SYNC_REWRITES, 761"
   })
   void aRuleOfClientsThatIsLeftOutIsMissedOverSets(Rules.Rule rule, long first) throws IOException {
     new FlushSim(first, Rules.ALL, rule == Rules.Rule.SYNC_REWRITES, "", ALL_OSDS).run();
 
     requireMissed(rule.name(), first, seed -> without(rule, seed, ALL_OSDS).run());
+  }
+
+  @Test
+  void aSizeIsReportedAgainAfterAnMrcOutageOverSets() {
+    int seeds = 20;
+
+    Seeds.Run correct =
+        seed -> new FlushSim(seed, Rules.ALL, false, "", ALL_OSDS).runWithMrcOutage();
+    Seeds.Run faulty = seed -> without(Rules.Rule.REPORT_AGAIN, seed, ALL_OSDS).runWithMrcOutage();
+
+    assertThat(Seeds.anyFails(seeds, correct)).as("with all rules").isFalse();
+    assertThat(Seeds.anyFails(seeds, faulty)).as("without REPORT_AGAIN").isTrue();
   }
 
   private static FlushSim without(Rules.Rule rule, long seed, int sets) throws IOException {
