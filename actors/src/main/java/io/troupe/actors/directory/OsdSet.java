@@ -22,6 +22,9 @@ import java.util.stream.Stream;
  */
 public record OsdSet(
     int number, PartitionRecord keepers, @Added boolean begins, @Added List<NodeId> witnesses) {
+  /** The names of all sets' indices in a node's store begin with this. */
+  public static final String INDICES = "set-";
+
   private static final int PART_HEALING = 4;
 
   /** Of no volume that there is. */
@@ -53,6 +56,11 @@ public record OsdSet(
 
   public OsdId osd() {
     return OsdId.ofSet(number);
+  }
+
+  /** The common prefix of the names of one set's indices. */
+  public static String indices(int number) {
+    return INDICES + number + ".";
   }
 
   /** How the log of a set is called. */

@@ -2,6 +2,7 @@ package io.troupe.node.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.troupe.actors.directory.OsdSet;
 import io.troupe.lsm.tool.Loss;
 import io.troupe.sharding.directory.DirectoryStore;
 import java.util.Arrays;
@@ -22,6 +23,10 @@ final class LostParts {
   private static Optional<String> meaning(Loss loss) {
     if (loss.indexName().startsWith("osd.")) {
       return Optional.of("the location of some files' data is lost: reading them fails with EIO");
+    }
+    if (loss.indexName().startsWith(OsdSet.INDICES)) {
+      return Optional.of(
+          "the node fetches the index of a replica set again from the other members");
     }
     if (loss.indexName().startsWith("mrc.")) {
       return Optional.of(

@@ -1,5 +1,6 @@
 package io.troupe.osd.set;
 
+import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.id.Epoch;
 import io.troupe.lsm.Cursor;
 import io.troupe.lsm.Durability;
@@ -61,7 +62,7 @@ final class GroupRecords implements Records, Proposal.Log {
   }
 
   static String name(int set, String index) {
-    return "set-" + set + "." + index;
+    return OsdSet.indices(set) + index;
   }
 
   @Override

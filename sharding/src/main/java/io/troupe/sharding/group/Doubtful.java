@@ -1,6 +1,8 @@
 package io.troupe.sharding.group;
 
+import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.Role;
+import io.troupe.actors.id.PartitionId;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.group.GroupId;
 import io.troupe.lsm.group.GroupStart;
@@ -23,9 +25,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Groups whose member here may have forgotten what it promised and acknowledged, since a repair of
- * the store gave up a part of their logs. It must not vote as if nothing had happened: it goes, and
- * the node joins as another member, as soon as the others are known to serve without it. What it
- * has stays until then, as it may be needed.
+ * the store gave up a part of their logs, or of a replica set's index. It must not vote as if
+ * nothing had happened: it goes, and the node joins as another member, as soon as the others are
+ * known to serve without it. What it has stays until then, as it may be needed.
  *
  * <p>It may also have been in groups of which nothing is left, and must never begin those anew
  * under the name that it had. So the losses are remembered, however often the node ends, until it
@@ -49,6 +51,10 @@ public final class Doubtful implements Extension {
   private final Store store;
   private final Executor blocking;
   private final List<Loss> losses;
+
+  /** With such a gap in its index, a member would serve holes and free referenced blocks. */
+  private final List<Loss> lossesOfSets;
+
   private final Set<GroupId> groups = new HashSet<>();
   private final Set<Kind> incomplete = EnumSet.noneOf(Kind.class);
 
@@ -56,7 +62,8 @@ public final class Doubtful implements Extension {
     this.blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
     this.store = LsmStores.get(system).store();
     this.losses = store.losses(INDICES);
-    if (losses.isEmpty()) {
+    this.lossesOfSets = store.losses(OsdSet.INDICES).stream().filter(l -> l.index() >= 0).toList();
+    if (!isAnythingLost()) {
       return;
     }
     Set<String> roles = Set.copyOf(system.settings().config().getStringList(ROLES));
@@ -70,8 +77,10 @@ public final class Doubtful implements Extension {
       incomplete.add(Kind.DIRECTORY);
     }
     GroupStore all = GroupStore.of(store);
-    groups.addAll(GroupStart.names(all).keySet());
-    if (GroupStart.exists(all, GroupIds.DIRECTORY)) {
+    GroupStart.names(all).entrySet().stream()
+        .filter(group -> !losses.isEmpty() || hasLostRecords(group.getValue()))
+        .forEach(group -> groups.add(group.getKey()));
+    if (!losses.isEmpty() && GroupStart.exists(all, GroupIds.DIRECTORY)) {
       groups.add(GroupIds.DIRECTORY);
     }
     if (system.settings().config().getBoolean(TRUST)) {
@@ -89,6 +98,11 @@ public final class Doubtful implements Extension {
     resolveIfNone();
   }
 
+  private boolean hasLostRecords(String group) {
+    int set = group.indexOf('/') > 0 ? OsdSet.ofLog(PartitionId.of(group)) : 0;
+    return lossesOfSets.stream().anyMatch(l -> l.indexName().startsWith(OsdSet.indices(set)));
+  }
+
   /** Of this ActorSystem's store; the first call may wait for the disk. */
   public static Doubtful get(ActorSystem<?> system) {
     return system.registerExtension(ID);
@@ -99,14 +113,14 @@ public final class Doubtful implements Extension {
    * joined anew when the node ended, for example.
    */
   public boolean isAnythingLost() {
-    return !losses.isEmpty();
+    return !losses.isEmpty() || !lossesOfSets.isEmpty();
   }
 
   public synchronized boolean contains(GroupId group) {
     return groups.contains(group);
   }
 
-  /** The node has joined the group anew, or has nobody to get it from. */
+  /** The node has joined the group anew, has left it, or has nobody to get it from. */
   public synchronized void settled(GroupId group) {
     if (groups.remove(group)) {
       resolveIfNone();
@@ -129,6 +143,7 @@ public final class Doubtful implements Extension {
   private void resolve() {
     try {
       store.resolveLosses(INDICES, losses);
+      store.resolveLosses(OsdSet.INDICES, lossesOfSets);
     } catch (IOException e) {
       LOG.warn("event=losses-not-resolved detail=\"the next start joins groups anew\"", e);
     }

@@ -217,6 +217,7 @@ public final class Memberships {
               members.remove(id);
               told.remove(id);
               content.left(id);
+              doubtful.settled(GroupIds.of(id));
             }
             case Failed(PartitionId id, MembershipStep.Stage stage, Optional<Throwable> why) -> {
               if (why.isPresent()) {
