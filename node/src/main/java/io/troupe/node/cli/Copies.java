@@ -145,6 +145,7 @@ final class Copies {
         ? List.of()
         : master.members().stream()
             .filter(m -> m.percent() < 100 && view.isOnline(m.node()))
+            .filter(m -> view.service(m.node()).flatMap(s -> s.record().storageFault()).isEmpty())
             .toList();
   }
 

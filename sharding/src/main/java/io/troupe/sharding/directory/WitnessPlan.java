@@ -52,8 +52,8 @@ final class WitnessPlan {
   }
 
   /**
-   * The sets whose witness changes now, because it is missing, gone, draining or full, or shares a
-   * host or zone with a replica. Called every second.
+   * The sets whose witness changes now, because it is missing, gone, draining, faulty or full, or
+   * shares a host or zone with a replica. Called every second.
    *
    * @param staying the OSDs that are online and not draining
    * @param gone whether an OSD is to be replaced
@@ -72,7 +72,10 @@ final class WitnessPlan {
       Optional<NodeId> next = best.map(ServiceRecord::node);
       boolean isVacant =
           set.witness().filter(n -> !gone.test(n) && !state.draining().contains(n)).isEmpty();
-      if ((isVacant || best.filter(b -> isBetter(b, set, staying)).isPresent())
+      boolean isFaulty =
+          SetPlan.records(state.services(), set.witness().stream().toList()).stream()
+              .anyMatch(witness -> witness.storageFault().isPresent());
+      if ((isVacant || best.filter(b -> isFaulty || isBetter(b, set, staying)).isPresent())
           && !next.equals(set.witness())
           && next.filter(n -> leaving.containsKey(new Member(set.number(), n))).isEmpty()) {
         next.ifPresent(n -> load.merge(n, 1, Integer::sum));

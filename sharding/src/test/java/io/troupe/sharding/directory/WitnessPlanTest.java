@@ -33,6 +33,7 @@ final class WitnessPlanTest {
           now);
   private DirectoryState state = DirectoryState.EMPTY;
   private int protocol = Protocol.NEWEST;
+  private int faulty;
 
   private static NodeId node(int n) {
     return new NodeId(new UUID(0, n));
@@ -51,7 +52,16 @@ final class WitnessPlanTest {
                 Optional.empty(),
                 1_000,
                 900,
-                build);
+                build,
+                "",
+                Optional.empty(),
+                Optional.empty(),
+                0,
+                0,
+                Optional.empty(),
+                0,
+                0,
+                n == faulty ? Optional.of("its index is damaged") : Optional.empty());
         core.heartbeat(state, osd, now).orThrow().ifPresent(next -> state = next);
       }
       List<OsdSet> before = state.sets();
@@ -137,6 +147,16 @@ final class WitnessPlanTest {
   void aDrainingOsdIsReplacedInEitherRole() {
     createOn(10, 20, 30);
     state = state.draining(node(30), true);
+    run(10, 20, 30, 40);
+
+    assertVoters(10, 20, 40);
+  }
+
+  @Test
+  void anOsdWithFaultyStorageIsReplacedInEitherRole() {
+    createOn(10, 20, 30);
+    faulty = 30;
+
     run(10, 20, 30, 40);
 
     assertVoters(10, 20, 40);
