@@ -53,6 +53,9 @@ final class Healer {
   /** How much a step retries while no peer returns. */
   private static final long PROBE_BYTES = 1 << 20;
 
+  /** While all awaited peers are offline, a retry only finds objects that were deleted. */
+  private static final long PROBE_NANOS = Duration.ofSeconds(5).toNanos();
+
   /** The objects to examine for a range of locations: a list of keys, or else the whole index. */
   private static final class Pass {
     final long below;
@@ -87,7 +90,7 @@ final class Healer {
   private final int objectsAtOnce;
 
   /** Objects that lack blocks, with the unreachable peers that may have them. */
-  private final Map<ByteBuffer, Set<Peer>> unresolved = new LinkedHashMap<>();
+  private final Map<ByteBuffer, Set<NodeId>> unresolved = new LinkedHashMap<>();
 
   /** Peers that are gone, and may have blocks of more objects than are remembered. */
   private final Set<NodeId> skipped = new HashSet<>();
@@ -101,6 +104,7 @@ final class Healer {
   /** Whether the last retry resolved an object. */
   private boolean isResolving;
 
+  private OptionalLong retriedAt = OptionalLong.empty();
   private long completeTo;
   private long examinedTo;
   private long scannedBytes;
@@ -132,7 +136,7 @@ final class Healer {
     try {
       // Read before the recent objects, which then include all that the checkpoint covers.
       Optional<Checkpoint> checkpoint = index.checkpoint();
-      Burst retried = retry(maxBytes);
+      Burst retried = retry(maxBytes, now);
       if (pass == null && checkpoint.isPresent()) {
         begin(checkpoint.get().settled());
       }
@@ -149,11 +153,21 @@ final class Healer {
   }
 
   private void publish(CopyState of) {
-    Set<NodeId> awaited = new HashSet<>(skipped);
-    unresolved.values().forEach(peers -> peers.forEach(peer -> awaited.add(peer.node())));
     published =
         new Published(
-            of.copy(), new MemberReport.Progress(completeTo, examinedTo, awaited, scannedBytes));
+            of.copy(), new MemberReport.Progress(completeTo, examinedTo, awaited(), scannedBytes));
+  }
+
+  private Set<NodeId> awaited() {
+    Set<NodeId> awaited = new HashSet<>(skipped);
+    unresolved.values().forEach(awaited::addAll);
+    return awaited;
+  }
+
+  /** The current state of the awaited peers that are still members. */
+  private Stream<Peer> awaitedPeers() {
+    Set<NodeId> awaited = awaited();
+    return stored.role().peers().stream().filter(peer -> awaited.contains(peer.node()));
   }
 
   private boolean isResolved() {
@@ -161,8 +175,7 @@ final class Healer {
   }
 
   private boolean mustWait() {
-    return unresolved.size() >= objectsAtOnce
-        && unresolved.values().stream().flatMap(Set::stream).anyMatch(peer -> !peer.isGone());
+    return unresolved.size() >= objectsAtOnce && awaitedPeers().anyMatch(peer -> !peer.isGone());
   }
 
   // ---- the watermark
@@ -309,7 +322,7 @@ final class Healer {
 
   /** A block that no member has is lost, and keeps no copy from being complete. */
   private void remember(BlockRepair.Outcome outcome) {
-    Set<Peer> peers = outcome.unreachable();
+    List<NodeId> peers = outcome.unreachable().stream().map(Peer::node).toList();
     if (peers.isEmpty()) {
       return;
     }
@@ -318,12 +331,12 @@ final class Healer {
           .computeIfAbsent(ByteBuffer.wrap(outcome.object().key()), key -> new HashSet<>())
           .addAll(peers);
     } else {
-      peers.forEach(peer -> skipped.add(peer.node()));
+      skipped.addAll(peers);
     }
   }
 
   /** Asks again for the blocks that unreachable peers may have. */
-  private Burst retry(long maxBytes) throws IOException {
+  private Burst retry(long maxBytes, long now) throws IOException {
     if (isResolved()) {
       return Burst.IDLE;
     }
@@ -333,6 +346,11 @@ final class Healer {
     if (members.stream().anyMatch(peer -> !peer.isGone())) {
       restartAt(completeTo);
     }
+    boolean isDue = retriedAt.isEmpty() || now - retriedAt.getAsLong() >= PROBE_NANOS;
+    if (!isDue && !isResolving && awaitedPeers().noneMatch(Peer::isOnline)) {
+      return Burst.IDLE;
+    }
+    retriedAt = OptionalLong.of(now);
     int before = unresolved.size();
     Examined examined =
         examine(

@@ -105,6 +105,11 @@ final class LegacyMember {
     }
 
     @Override
+    public boolean isOnline() {
+      return true;
+    }
+
+    @Override
     public boolean isGone() {
       return false;
     }

@@ -9,7 +9,10 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.ReentrantLock;
 
 /**
  * This node's segments of one set, whether it is master or follower. All access passes through
@@ -19,6 +22,8 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class LocalCopy implements BlockDisk {
   /** About 1.5 MiB. A forgotten range only has to be verified by reading it. */
   private static final int MAX_RANGES = 16_384;
+
+  private static final String PROBE_NOTE = "probe";
 
   private interface Call<T> {
     T run() throws IOException;
@@ -36,6 +41,8 @@ public final class LocalCopy implements BlockDisk {
   private final Object directory = new Object();
 
   private final Object markLock = new Object();
+  private final ReentrantLock probing = new ReentrantLock();
+  private final AtomicBoolean hasReadError = new AtomicBoolean();
   private volatile boolean isRetired;
 
   /** Guarded by this. It is replaced when the directory is, so that old files no longer count. */
@@ -78,6 +85,35 @@ public final class LocalCopy implements BlockDisk {
   synchronized void forgetAll() {
     durable = new Ranges();
     incarnation.incrementAndGet();
+  }
+
+  /**
+   * Tells a bad sector from an outage of the whole disk, by a synced write. An idle disk shows no
+   * other error, and peers would give up every block that they cannot read from it.
+   *
+   * @throws IOException until the disk works again
+   */
+  void probeAfterReadError() throws IOException {
+    try {
+      if (!probing.tryLock(1, TimeUnit.SECONDS)) {
+        throw new IOException(name() + " does not respond");
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      throw new IOException("interrupted while waiting for " + name(), e);
+    }
+    try {
+      if (hasReadError.getAndSet(false)) {
+        writeNote(PROBE_NOTE, new byte[1]);
+      }
+    } catch (NoSpaceException e) {
+      // A full disk still works.
+    } catch (IOException e) {
+      hasReadError.set(true);
+      throw e;
+    } finally {
+      probing.unlock();
+    }
   }
 
   /** Ends all changes of the directory: a late watermark would vouch for deleted segments. */
@@ -216,7 +252,11 @@ public final class LocalCopy implements BlockDisk {
       try {
         action.run();
       } catch (IOException e) {
-        throw operation == Operation.READ ? e : counted(e); // a bad sector is repaired
+        if (operation != Operation.READ) {
+          throw counted(e);
+        }
+        hasReadError.set(true); // a bad sector is repaired, and is no fault of the disk
+        throw e;
       } finally {
         health.ends(operation);
       }

@@ -127,12 +127,7 @@ final class LocalMembers {
   }
 
   private boolean storesBlocks(int set) {
-    return registry
-        .view()
-        .set(set)
-        .filter(s -> s.keepers().keepers().contains(registry.self()))
-        .filter(s -> !s.witnesses().contains(registry.self()))
-        .isPresent();
+    return registry.view().set(set).filter(s -> s.storesBlocks(registry.self())).isPresent();
   }
 
   /** Creates the set's directory if it is missing. */
@@ -232,14 +227,16 @@ final class LocalMembers {
     public MemberReport report() throws IOException {
       Joined membership = joined.get(set);
       SetMember member = membership == null ? null : membership.member;
-      return member != null
-          ? member.report()
-          : new MemberReport(
-              CopyState.of(copy, copy.incarnation()),
-              true,
-              MemberReport.Progress.to(0),
-              StorageHealth.State.SLOW,
-              false);
+      if (member != null) {
+        return member.report();
+      }
+      copy.probeAfterReadError();
+      return new MemberReport(
+          CopyState.of(copy, copy.incarnation()),
+          true,
+          MemberReport.Progress.to(0),
+          StorageHealth.State.SLOW,
+          false);
     }
 
     @Override

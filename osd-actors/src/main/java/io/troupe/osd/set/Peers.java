@@ -15,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.stream.Stream;
 
 /** The members from which this one fetches blocks. Thread-safe. */
 final class Peers {
@@ -25,7 +26,8 @@ final class Peers {
 
   private final Set<NodeId> asking = ConcurrentHashMap.newKeySet();
 
-  private record Remote(Copies copies, NodeId node, boolean isGone) implements Peer {
+  private record Remote(Copies copies, NodeId node, boolean isGone, boolean isOnline)
+      implements Peer {
     @Override
     public CompletionStage<Void> read(int segment, long offset, MemorySegment into) {
       return CopiedFile.begun(() -> copies.read(node, segment, offset, into))
@@ -58,12 +60,49 @@ final class Peers {
     }
   }
 
+  /**
+   * A member that the master knows, and this node's view of the DIR does not. It has just left, or
+   * the view is stale. It counts as gone, which leaves the decision to the master.
+   */
+  private record Unlisted(NodeId node) implements Peer {
+    @Override
+    public boolean isGone() {
+      return true;
+    }
+
+    @Override
+    public boolean isOnline() {
+      return false;
+    }
+
+    @Override
+    public CompletionStage<Void> read(int segment, long offset, MemorySegment into) {
+      return CompletableFuture.failedFuture(
+          new FsException(Errno.EBUSY, "the DIR does not list OSD " + node + " in the set"));
+    }
+
+    @Override
+    public boolean holds(long below) {
+      return false;
+    }
+  }
+
   Peers(Copies copies) {
     this.copies = copies;
   }
 
+  /** The members that the DIR lists, followed by any others that the master knows. */
+  List<Peer> list(Set<NodeId> knownToMaster) {
+    List<Peer> listed = listed();
+    Stream<Peer> unlisted =
+        knownToMaster.stream()
+            .filter(node -> listed.stream().noneMatch(peer -> peer.node().equals(node)))
+            .map(Unlisted::new);
+    return Stream.concat(listed.stream(), unlisted).toList();
+  }
+
   /** Reachable, healthy and more complete members come first. */
-  List<Peer> list() {
+  private List<Peer> listed() {
     Map<NodeId, Long> rank = new HashMap<>();
     reports.forEach(
         (node, r) ->
@@ -73,7 +112,7 @@ final class Peers {
             Comparator.comparing(Copies.Member::isThere)
                 .thenComparing(m -> rank.getOrDefault(m.node(), -1L))
                 .reversed())
-        .<Peer>map(m -> new Remote(copies, m.node(), m.isGone()))
+        .<Peer>map(m -> new Remote(copies, m.node(), m.isGone(), m.isThere()))
         .toList();
   }
 

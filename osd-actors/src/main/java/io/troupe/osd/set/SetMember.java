@@ -13,8 +13,10 @@ import io.troupe.osd.store.Space;
 import io.troupe.osd.store.StoredCopy;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
@@ -102,7 +104,10 @@ public final class SetMember {
 
     @Override
     public List<Peer> peers() {
-      return peers.list();
+      Set<NodeId> knownToMaster = new HashSet<>();
+      stored.index().checkpoint().ifPresent(c -> knownToMaster.addAll(c.returns().keySet()));
+      knownToMaster.remove(id.node());
+      return peers.list(knownToMaster);
     }
 
     @Override
@@ -146,6 +151,7 @@ public final class SetMember {
 
   /** Reads the disk, so that a replaced directory is noticed. */
   public MemberReport report() throws IOException {
+    local.probeAfterReadError();
     CopyState state = CopyState.of(local, local.incarnation());
     return new MemberReport(state, true, healer.progressOf(state), health(), pace.isBusy(now()));
   }

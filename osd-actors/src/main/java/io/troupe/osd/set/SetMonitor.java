@@ -136,6 +136,7 @@ public final class SetMonitor implements SetMember.Tenure {
     } catch (IOException e) {
       completeness.silent(node);
       contact.absences++;
+      contact.token = OptionalLong.of(contact.token.orElse(0)); // checkpoints name all members
     }
     contact.listedAt = own.now();
   }
@@ -199,10 +200,12 @@ public final class SetMonitor implements SetMember.Tenure {
   public int share(NodeId node, MemberId as) {
     Contact contact = contact(node);
     contact.joinedAs = Optional.of(as);
-    if (contact.reportedAs.equals(Optional.of(as)) && isComplete(node)) {
+    // A silent member may be back in the log with an empty disk before it can be asked.
+    Optional<MemberReport> report = completeness.report(node);
+    if (report.isPresent() && contact.reportedAs.equals(Optional.of(as)) && isComplete(node)) {
       return 100;
     }
-    long healed = completeness.report(node).map(r -> r.progress().bytes()).orElse(0L);
+    long healed = report.map(r -> r.progress().bytes()).orElse(0L);
     return (int) Math.min(99, 100 * healed / Math.max(1, allocations.bytes()));
   }
 

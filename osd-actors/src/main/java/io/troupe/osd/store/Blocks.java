@@ -3,7 +3,6 @@ package io.troupe.osd.store;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.id.FileId;
 import java.io.IOException;
-import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.List;
@@ -173,8 +172,8 @@ record Blocks(ObjectStore store, FileId file) {
     Others others = Others.ALL_BAD;
     List<BlockFile.Copy> copies = segment.copies(); // once: members may change meanwhile
     if (!copies.isEmpty()) {
-      try (Arena arena = Arena.ofShared()) { // what others send comes by a thread of its own
-        MemorySegment other = arena.allocate(bytes);
+      try (FetchBuffer buffer = FetchBuffer.take()) {
+        MemorySegment other = buffer.zeros(bytes);
         for (int i = 0; i < copies.size() && !recovery.isDone(); i++) {
           try {
             boolean isComplete = Segment.readCopy(copies.get(i), at, other);

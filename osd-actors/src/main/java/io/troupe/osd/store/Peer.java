@@ -11,6 +11,9 @@ public interface Peer {
   /** Whether the DIR has given the member up, so that nobody waits for it. */
   boolean isGone();
 
+  /** Whether a read could succeed now. */
+  boolean isOnline();
+
   /** Reads a range, with zeros for missing blocks. Fails with EIO only if the peer's disk did. */
   CompletionStage<Void> read(int segment, long offset, MemorySegment into);
 

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.troupe.actors.errors.Errno;
+import io.troupe.actors.errors.FsException;
 import io.troupe.actors.id.FileId;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.OsdId;
@@ -61,7 +62,12 @@ final class SetMembersTest {
   private long fetched;
 
   private long pushed;
-  ;
+
+  /** The memory of the last read from another member. */
+  private MemorySegment fetchedInto = MemorySegment.NULL;
+
+  /** The members that are missing in a stale view of the DIR. */
+  private List<NodeId> unlisted = List.of();
 
   /** All but the master. */
   private final Map<Integer, Copies.Member> members = new TreeMap<>();
@@ -408,6 +414,92 @@ final class SetMembersTest {
     for (int o = 0; o < objects; o++) {
       assertThat(read(o)).isEqualTo(content(o));
     }
+  }
+
+  /** Leaves the only copy of the objects on E. */
+  private void writeAndWipeMaster(int objects) throws Exception {
+    write(objects);
+    steps(3);
+    start(A, new SimBlockDisk(9));
+    serve();
+  }
+
+  @Test
+  void aStaleViewOfTheDirGivesNoBlockUp() throws Exception {
+    write(2);
+    put(D, false, true, true, false);
+    unlisted = List.of(node(A), node(E));
+
+    steps(2);
+    assertThat(monitor.isComplete(node(D))).isFalse();
+
+    unlisted = List.of();
+    steps(1);
+    assertHasAll(D, 2);
+  }
+
+  @Test
+  void anOutageOfAnIdleDiskGivesNoBlockUp() throws Exception {
+    writeAndWipeMaster(2);
+    disks[E].failReads(true);
+    disks[E].inject(SimBlockDisk.Fault.IO_ERROR, 0);
+
+    steps(1);
+    assertThat(monitor.isComplete(node(A))).isFalse();
+
+    disks[E].failReads(false);
+    steps(1);
+    assertHasAll(A, 2);
+  }
+
+  @Test
+  void badSectorsOfTheLastCopyDoNotBlockHealing() throws Exception {
+    writeAndWipeMaster(2);
+    disks[E].failReads(true);
+
+    steps(1);
+
+    assertThat(monitor.isComplete(node(A))).isTrue();
+  }
+
+  @Test
+  void aMemberThatCannotBeAskedLetsNoOtherLeave() throws Exception {
+    MemberId id = new MemberId("e");
+    write(2);
+    assertThat(monitor.share(node(E), id)).isLessThan(100);
+    steps(2);
+    assertThat(monitor.share(node(E), id)).isEqualTo(100);
+
+    put(E, true, false, true, false);
+    start(E, new SimBlockDisk(9));
+    steps(1);
+
+    assertThat(monitor.share(node(E), id)).isLessThan(100);
+  }
+
+  @Test
+  void aMasterWithoutItsBlocksClosesNoArenaPerRead() throws Exception {
+    writeAndWipeMaster(1);
+
+    assertThat(read(0)).isEqualTo(content(0));
+
+    assertThat(fetchedInto.byteSize()).isEqualTo(OBJECT);
+    assertThat(fetchedInto.scope().isAlive()).isTrue();
+  }
+
+  @Test
+  void aHealerRestsUntilTheOnlySourceReturns() throws Exception {
+    writeAndWipeMaster(2);
+    put(E, true, false, true, false);
+    steps(2);
+    fetchedInto = MemorySegment.NULL;
+
+    nodes[A].heal(bursts);
+    assertThat(fetchedInto.byteSize()).isZero();
+
+    put(E, true, true, true, false);
+    nodes[A].heal(bursts);
+    assertThat(nodes[A].holdsAll(records)).isTrue();
   }
 
   @Test
@@ -861,7 +953,7 @@ final class SetMembersTest {
 
     @Override
     <T> CompletionStage<T> ask(NodeId node, Question<T> question) {
-      int i = (int) node.uuid().getLeastSignificantBits() - 1;
+      int i = number(node);
       try {
         return isThere(i)
             ? CompletableFuture.completedFuture(question.to(nodes[i]))
@@ -885,7 +977,22 @@ final class SetMembersTest {
 
     @Override
     public CompletionStage<Void> read(NodeId node, int segment, long at, MemorySegment into) {
-      return super.read(node, segment, at, into).thenRun(() -> fetched += into.byteSize());
+      fetchedInto = into;
+      return super.read(node, segment, at, into)
+          .thenRun(() -> fetched += into.byteSize())
+          .exceptionallyCompose(
+              e ->
+                  CompletableFuture.failedFuture(
+                      isThere(number(node)) ? new FsException(Errno.EIO, "read error") : e));
+    }
+
+    @Override
+    public List<Member> peers() {
+      return members().stream().filter(m -> !unlisted.contains(m.node())).toList();
+    }
+
+    private static int number(NodeId node) {
+      return (int) node.uuid().getLeastSignificantBits() - 1;
     }
   }
 }
