@@ -122,6 +122,18 @@ public record DirectoryView(
         .orElse(true);
   }
 
+  /**
+   * Whether a set's members stop waiting for an OSD's blocks. After a forced recovery, the lost
+   * OSDs have no vote but stay wanted until there are replacements.
+   */
+  public boolean hasLeftForGood(OsdSet set, NodeId osd) {
+    if (!set.keepers().wanted().contains(osd)) {
+      return isLost(set.number(), osd);
+    }
+    return !set.keepers().members().contains(osd)
+        && service(osd).filter(s -> s.record().isGivenUp()).isPresent();
+  }
+
   /** One that is being removed only where there is no other: its name may have been used again. */
   public Optional<VolumeRecord> volume(String name) {
     return volumes.stream()

@@ -98,7 +98,7 @@ record RecoveryReport(
       steps.add("Its store was repaired, so add -Dtroupe.node.trust-repaired=on to that start.");
     }
     steps.add("Unmount and mount the volumes, and restart other clients.");
-    steps.add("Start all replacement nodes, then run for each: troupe node replace OLD NEW");
+    steps.add("Start a replacement for each lost node, and run: troupe node replace OLD NEW");
     steps.add("Find damaged files with: troupe check VOLUME");
     return steps;
   }

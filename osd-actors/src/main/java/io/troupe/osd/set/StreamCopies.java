@@ -263,8 +263,8 @@ final class StreamCopies implements Copies {
         .map(
             n -> {
               boolean isWanted = listed.keepers().wanted().contains(n);
-              return new Member(
-                  n, false, isThere(view, n), isWanted, !isWanted && view.isLost(set, n));
+              boolean isGone = view.hasLeftForGood(listed, n);
+              return new Member(n, false, isThere(view, n), isWanted, isGone);
             })
         .toList();
   }

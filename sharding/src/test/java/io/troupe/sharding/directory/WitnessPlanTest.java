@@ -174,6 +174,21 @@ final class WitnessPlanTest {
   }
 
   @Test
+  void aRecoveredSetDoesNotWaitForDecommissionedOsds() {
+    run(10, 20, 30);
+    run(10);
+    List<NodeId> all = List.of(node(10), node(20), node(30));
+    OsdSet before = new OsdSet(1, PartitionRecord.first(all));
+    OsdSet recovered = before.keptBy(new PartitionRecord(9, List.of(node(10)), all));
+
+    state = core.giveUp(state, node(30), now).orThrow().orElseThrow();
+
+    assertThat(core.view(state, now).hasLeftForGood(recovered, node(30))).isTrue();
+    assertThat(core.view(state, now).hasLeftForGood(recovered, node(20))).isFalse();
+    assertThat(core.view(state, now).hasLeftForGood(before, node(30))).isFalse();
+  }
+
+  @Test
   void theBlocksOfAnAbsentReplicaAreGivenUpOnlyOnRequest() {
     createOn(10, 20, 30);
     run(10, 20);
