@@ -8,6 +8,7 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.node.runtime.Survivor;
 import io.troupe.sharding.ClusterNode;
 import io.troupe.sharding.downing.Door;
+import io.troupe.sharding.group.RecoveryVerdict;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -17,6 +18,7 @@ import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -74,6 +76,9 @@ final class RecoverCommand implements Callable<Integer> {
     try (Survivor survivor = Survivor.open(data, config)) {
       DirectoryView catalog = catalog(survivor, config);
       Map<NodeId, String> lost = lost(survivor, catalog);
+      if (node == null) {
+        requireNoLiveDir(survivor.node(), catalog, lost.keySet());
+      }
       RecoveryReport report =
           new RecoveryReport(
               catalog, lost, survivor.examine(catalog, lost.keySet()), survivor.wasRepaired());
@@ -123,6 +128,16 @@ final class RecoverCommand implements Callable<Integer> {
       }
       return view;
     }
+  }
+
+  /** By an outdated catalog, a replaced member would recover a group that continues elsewhere. */
+  private static void requireNoLiveDir(NodeId self, DirectoryView catalog, Set<NodeId> lost) {
+    if (catalog.keepers().filter(k -> RecoveryVerdict.continuesWithout(self, k, lost)).isEmpty()) {
+      return;
+    }
+    throw new CommandFailure(
+        "the DIR has a majority on other nodes, so this node's replica of it may be outdated:"
+            + " add --node with the address of a running node");
   }
 
   private Map<NodeId, String> lost(Survivor survivor, DirectoryView catalog) {

@@ -51,6 +51,13 @@ public enum RecoveryVerdict {
     return logged.isPresent() ? RECOVER : NO_REPLICA;
   }
 
+  /** Whether a group has a majority without this node, whose replica may then be outdated. */
+  public static boolean continuesWithout(NodeId self, PartitionRecord group, Set<NodeId> lost) {
+    long others = group.members().stream().filter(n -> !n.equals(self)).count();
+    long gone = group.members().stream().filter(lost::contains).count();
+    return 2 * (others - gone) > group.members().size();
+  }
+
   /** The voters of the newer membership: the catalog and the log can each lag behind the other. */
   public static List<NodeId> voters(PartitionRecord listed, Optional<PartitionRecord> logged) {
     return logged.filter(l -> l.view() >= listed.view()).orElse(listed).members();

@@ -51,4 +51,11 @@ final class RecoveryVerdictTest {
     assertThat(withoutBAndC(THREE, voters(2, A, B, C, D)))
         .isEqualTo(RecoveryVerdict.SEVERAL_SURVIVORS);
   }
+
+  @Test
+  void distrustsTheLocalCatalogWhileTheDirContinuesElsewhere() {
+    assertThat(RecoveryVerdict.continuesWithout(A, THREE, Set.of(D))).isTrue();
+    assertThat(RecoveryVerdict.continuesWithout(A, THREE, Set.of(B, D))).isFalse();
+    assertThat(RecoveryVerdict.continuesWithout(A, voters(9, A), Set.of(B, C))).isFalse();
+  }
 }
