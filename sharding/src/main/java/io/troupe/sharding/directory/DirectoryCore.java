@@ -174,8 +174,8 @@ final class DirectoryCore {
 
   /**
    * Drops services that were silent for long and can hold nothing. An OSD may hold objects of any
-   * volume, and stays; an MRC stays while a volume is its. What is dropped by mistake registers
-   * itself again.
+   * volume, and stays; so do the members of a partition or of the DIR. What is dropped by mistake
+   * registers itself again.
    */
   Optional<DirectoryState> forget(DirectoryState state, Instant now) {
     List<ServiceRecord> kept =
@@ -356,6 +356,7 @@ final class DirectoryCore {
   private static boolean holds(DirectoryState state, ServiceRecord s) {
     return s.has(Role.OSD)
         || s.isGivenUp() // who still has something of it to delete asks for it
+        || state.keepers().filter(dir -> dir.keepers().contains(s.node())).isPresent()
         || state.volumes().stream().anyMatch(v -> v.members().contains(s.node()));
   }
 

@@ -174,6 +174,17 @@ final class WitnessPlanTest {
   }
 
   @Test
+  void aSilentDirMemberStaysListedSoThatItCanBeReplaced() {
+    var dir = new ServiceRecord(node(10), List.of(Role.DIR), "h1:10", Optional.empty(), 0, 0);
+    DirectoryState listed = state.with(dir);
+    PartitionRecord group = PartitionRecord.first(List.of(node(10), node(20), node(30)));
+    Instant later = now.plus(Duration.ofDays(31));
+
+    assertThat(core.forget(listed, later)).isPresent();
+    assertThat(core.forget(listed.keptBy(group), later)).isEmpty();
+  }
+
+  @Test
   void aRecoveredSetDoesNotWaitForDecommissionedOsds() {
     run(10, 20, 30);
     run(10);
