@@ -66,6 +66,11 @@ public interface InodeFileSystem {
     return false;
   }
 
+  /** Whether files that this user creates show that user as their owner, under the key's map. */
+  default boolean ownsCreatedFiles(int uid) {
+    return true;
+  }
+
   /** Whether this client's key forbids all changes. */
   default boolean isReadOnly() {
     return false;

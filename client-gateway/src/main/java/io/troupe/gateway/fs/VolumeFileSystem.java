@@ -378,6 +378,15 @@ public final class VolumeFileSystem implements InodeFileSystem, AutoCloseable {
   }
 
   @Override
+  public boolean ownsCreatedFiles(int uid) {
+    return cluster
+        .grant()
+        .flatMap(Grant::users)
+        .map(users -> users.uids().toClient(users.uids().toCluster(uid)) == uid)
+        .orElse(true);
+  }
+
+  @Override
   public boolean isReadOnly() {
     return cluster.grant().filter(grant -> !grant.writes()).isPresent();
   }

@@ -31,6 +31,8 @@ final class Create implements Operation {
     int umask = CreateIn.umask(r.memory(), r.body());
     int permissions = Arguments.permissions(wanted & ~umask);
     boolean truncates = OpenIn.truncates(flags);
+    // If the key maps the caller to another owner, the owner does not show who has made the file.
+    boolean mustBeNew = r.uid() != ROOT && !session.fs().ownsCreatedFiles(r.uid());
     CompletionStage<Result<OpenedFile>> opened =
         session
             .fs()
@@ -39,11 +41,14 @@ final class Create implements Operation {
                 name,
                 permissions,
                 Arguments.maker(r, wanted, umask),
-                OpenIn.isExclusive(flags),
+                OpenIn.isExclusive(flags) || mustBeNew,
                 false);
     if (!OpenIn.isExclusive(flags)) {
       int caller = r.uid();
-      opened = opened.thenCompose(file -> unlessOfAnother(file, caller));
+      opened =
+          mustBeNew
+              ? opened.thenApply(Create::staleIfExists)
+              : opened.thenCompose(file -> unlessOfAnother(file, caller));
     }
     if (truncates) {
       opened =
@@ -72,6 +77,13 @@ final class Create implements Operation {
             && file.attributes().uid() != caller
         ? opening.failed(file, Errno.ESTALE, "made by another user")
         : CompletableFuture.completedFuture(opened);
+  }
+
+  /** ESTALE makes the kernel look the name up again, and check the permissions. */
+  private static Result<OpenedFile> staleIfExists(Result<OpenedFile> created) {
+    return created instanceof Result.Failed<OpenedFile> f && f.errno() == Errno.EEXIST
+        ? Result.failed(Errno.ESTALE, "created by another client")
+        : created;
   }
 
   /** A new file has nothing to cut. */

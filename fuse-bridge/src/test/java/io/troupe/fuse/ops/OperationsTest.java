@@ -75,6 +75,27 @@ class OperationsTest {
   }
 
   @Test
+  void anUnmappedUserOpensOnlyTheFileThatItHasCreated() {
+    Caller nobody = new Caller(65534, 65534);
+    Intercepted mapped =
+        new Intercepted(
+            memory,
+            (method, a) ->
+                switch (method) {
+                  case "ownsCreatedFiles" -> Optional.of(false);
+                  case "create" ->
+                      Optional.of(
+                          memory.create(1, (Name) a[1], 0644, nobody, (Boolean) a[4], false));
+                  default -> Optional.empty();
+                });
+    serve(new Operations(mapped.fs(), CACHING, () -> now));
+
+    assertThat(kernel.ask(Opcode.CREATE, 1, 1, 0644, 0, 0, "f").error()).isZero();
+    assertThat(kernel.ask(Opcode.CREATE, 1, 1, 0644, 0, 0, "f").error())
+        .isEqualTo(-Errno.ESTALE.code());
+  }
+
+  @Test
   void eachFsyncReachesTheFileSystemAndSoDoesTheEndOfTheMount() {
     long handle =
         memory
