@@ -343,6 +343,7 @@ public final class FuseMount implements AutoCloseable {
   }
 
   private void start() {
+    operations.mountedOn(directory);
     for (int i = 0; i < readers.size(); i++) {
       Reader reader = readers.get(i);
       String name = "fuse-" + settings.volume() + "-" + i;

@@ -6,12 +6,14 @@ import io.troupe.fuse.transport.Notifier;
 import io.troupe.fuse.transport.PageDrops;
 import io.troupe.gateway.delegation.Delegations;
 import io.troupe.gateway.delegation.OuterCache;
+import io.troupe.gateway.fs.InodeFileSystem;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
 
 /**
@@ -27,22 +29,29 @@ public final class KernelCache implements OuterCache {
   private final ShownAttributes attributes;
   private final ShownNames names;
   private final ShownPages pages;
+  private final KernelSizes sizes;
+  private final DirectoryNames directories = new DirectoryNames();
+  private final RenameFollower renames;
 
   /**
    * Of a kernel that has nothing yet.
    *
    * @param entries the longest that a name is valid
    * @param inodes likewise attributes
+   * @param expiresNames whether the kernel knows FUSE_EXPIRE_ONLY; asked after INIT
    */
   public KernelCache(
-      Delegations delegations,
+      InodeFileSystem fs,
       Notifier notifier,
       PageDrops drops,
       Validity entries,
-      Validity inodes) {
-    this.delegations = delegations;
+      Validity inodes,
+      BooleanSupplier expiresNames) {
+    this.delegations = fs.delegations();
+    this.sizes = new KernelSizes(notifier, drops);
+    this.renames = new RenameFollower(fs, notifier, directories);
     this.attributes = new ShownAttributes(delegations, notifier, drops, inodes);
-    this.names = new ShownNames(delegations, notifier, entries);
+    this.names = new ShownNames(delegations, notifier, entries, expiresNames, directories, renames);
     this.pages = new ShownPages(delegations, drops);
   }
 
@@ -61,6 +70,18 @@ public final class KernelCache implements OuterCache {
 
   public ShownPages pages() {
     return pages;
+  }
+
+  public KernelSizes sizes() {
+    return sizes;
+  }
+
+  public DirectoryNames directories() {
+    return directories;
+  }
+
+  public RenameFollower renames() {
+    return renames;
   }
 
   /** Names last: with its last one the kernel may drop an inode, as if it did not have it yet. */

@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongPredicate;
+import java.util.function.Supplier;
 
 /**
  * The names that the kernel may use. To drop one it needs the lock of the directory, which a change
@@ -27,6 +29,11 @@ public final class ShownNames {
   private static final long SLOW_NANOS = Duration.ofMillis(200).toNanos();
   private static final long BUSY_NANOS = Duration.ofSeconds(30).toNanos();
 
+  /** A rename across partitions recalls its names before the new one can be looked up. */
+  private static final long FOLLOW_NANOS = Duration.ofMillis(250).toNanos();
+
+  private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
+
   /** More than there are delegations: names of renames that failed are among them. */
   private static final int MANY = 1 << 17;
 
@@ -35,13 +42,26 @@ public final class ShownNames {
   private final Delegations delegations;
   private final Notifier notifier;
   private final Validity longest;
+  private final BooleanSupplier expiresNames;
+  private final DirectoryNames directories;
+  private final RenameFollower renames;
+  private final NegativeEntryProbe probe = new NegativeEntryProbe(System.nanoTime());
   private final Map<Long, Shown> shown = new HashMap<>();
   private final long[] busyUntil = new long[1 << BUSY_BITS];
 
-  ShownNames(Delegations delegations, Notifier notifier, Validity longest) {
+  ShownNames(
+      Delegations delegations,
+      Notifier notifier,
+      Validity longest,
+      BooleanSupplier expiresNames,
+      DirectoryNames directories,
+      RenameFollower renames) {
     this.delegations = delegations;
     this.notifier = notifier;
     this.longest = longest;
+    this.expiresNames = expiresNames;
+    this.directories = directories;
+    this.renames = renames;
     Arrays.fill(busyUntil, System.nanoTime());
   }
 
@@ -54,6 +74,14 @@ public final class ShownNames {
     if (!delegations.areTaken()) {
       return longest;
     }
+    // Kernels without EXPIRE_ONLY are older than the fault that the probe looks for.
+    if (!probe.hasPassed() && expiresNames.getAsBoolean()) {
+      if (inode == 0) {
+        probeWith(directory, name);
+        return Validity.NONE;
+      }
+      probe.exists(Subjects.ofName(directory, name));
+    }
     long nanos = Math.min(longest.toNanos(), delegations.validNanos(directory, name, inode));
     return nanos > 0
             && !isBusy(directory)
@@ -61,6 +89,34 @@ public final class ShownNames {
             && delegations.validNanos(directory, name, inode) > 0
         ? Validity.ofNanos(nanos)
         : Validity.NONE;
+  }
+
+  /** The notification needs the directory's lock, so it takes effect after the pending lookup. */
+  private void probeWith(long directory, Name name) {
+    long subject = Subjects.ofName(directory, name);
+    if (probe.begin(subject, System.nanoTime())) {
+      var unused =
+          notifier
+              .name(directory, name, InvalEntryOut.EXPIRE_ONLY)
+              .thenAccept(wasFound -> probe.finish(subject, wasFound, System.nanoTime()));
+    }
+  }
+
+  /**
+   * Follows a directory if a lookup or listing shows that it has lost its name without a recall.
+   *
+   * @param inode where the name leads now; 0 for nowhere
+   */
+  public void resolved(long directory, Name name, long inode) {
+    long subject = Subjects.ofName(directory, name);
+    Optional<DirectoryNames.Entry> known = directories.named(subject);
+    if (known.isPresent() && known.get().inode() != inode) {
+      directories.take(subject).ifPresent(entry -> follow(entry.inode()));
+    }
+  }
+
+  private void follow(long inode) {
+    var unused = renames.follow(inode);
   }
 
   private synchronized boolean isBusy(long directory) {
@@ -95,27 +151,38 @@ public final class ShownNames {
   /**
    * Before a rename: the kernel keeps the new name for as long as it would have kept the old.
    *
-   * @return to be run before a success is answered
+   * @return to be run after a success, whose reply has to wait for the stage
    */
-  public Runnable moves(long directory, Name name, long newDirectory, Name newName) {
+  public Supplier<CompletableFuture<Void>> moves(
+      long directory, Name name, long newDirectory, Name newName) {
+    probe.exists(Subjects.ofName(newDirectory, newName));
+    Optional<DirectoryNames.Entry> moved = directories.named(Subjects.ofName(directory, name));
     Optional<Shown> old = valid(directory, name);
-    if (old.isEmpty()) {
-      return () -> {};
-    }
-    long inode = old.get().inode();
-    long until = old.get().untilNanos() - KernelCache.SLACK_NANOS / 2;
-    boolean isNoted = note(newDirectory, newName, inode, until - System.nanoTime());
+    long inode = old.map(Shown::inode).orElse(0L);
+    long until = old.map(Shown::untilNanos).orElse(0L) - KernelCache.SLACK_NANOS / 2;
+    boolean isNoted =
+        old.isPresent() && note(newDirectory, newName, inode, until - System.nanoTime());
     return () -> {
-      long left = until - System.nanoTime();
-      if (left > 0 && !(isNoted && delegations.validNanos(newDirectory, newName, inode) >= left)) {
-        var unused = notifier.name(newDirectory, newName, InvalEntryOut.EXPIRE_ONLY);
+      moved.ifPresent(entry -> directories.put(newDirectory, newName, entry.inode()));
+      long left = old.isPresent() ? until - System.nanoTime() : 0;
+      if (left <= 0 || (isNoted && delegations.validNanos(newDirectory, newName, inode) >= left)) {
+        return DONE;
       }
+      boolean expires = expiresNames.getAsBoolean();
+      if (!expires && moved.isPresent()) {
+        // Dropping the name would detach the mounts and working directories below it.
+        return KernelCache.until(new CompletableFuture<>(), until);
+      }
+      var unused = notifier.name(newDirectory, newName, expires ? InvalEntryOut.EXPIRE_ONLY : 0);
+      return DONE;
     };
   }
 
   /** The kernel is about to hear that it has taken the name away. */
   public synchronized void gone(long directory, Name name) {
-    shown.remove(Subjects.ofName(directory, name));
+    long subject = Subjects.ofName(directory, name);
+    shown.remove(subject);
+    var unused = directories.take(subject);
   }
 
   synchronized List<Long> subjects(LongPredicate directories) {
@@ -126,8 +193,8 @@ public final class ShownNames {
   }
 
   /**
-   * What may be as it was is waited out: a name that is dropped takes along what is mounted there,
-   * and the path of who works there.
+   * Drops changed names; merely expiring them would let a lookup in flight renew them. Other names
+   * are left to expire, because a drop detaches whatever is mounted there.
    */
   CompletableFuture<Void> recalled(List<Long> subjects, boolean changed) {
     long now = System.nanoTime();
@@ -142,13 +209,30 @@ public final class ShownNames {
         }
       }
     }
+    List<Long> moved = new ArrayList<>();
+    if (changed) {
+      subjects.forEach(s -> directories.named(s).ifPresent(entry -> moved.add(entry.inode())));
+    }
     long left = valid.stream().mapToLong(s -> s.untilNanos() - now).max().orElse(0);
     CompletableFuture<Void> dropped =
         changed
             ? CompletableFuture.allOf(
                 valid.stream().map(s -> drop(s, now)).toArray(CompletableFuture<?>[]::new))
             : new CompletableFuture<>();
-    return KernelCache.until(dropped, now + left).thenRun(() -> forget(valid));
+    CompletableFuture<Void> invalid =
+        KernelCache.until(dropped.copy(), now + left).thenRun(() -> forget(valid));
+    if (moved.isEmpty()) {
+      return invalid;
+    }
+    CompletableFuture<Void> followed =
+        dropped.thenCompose(
+            none ->
+                CompletableFuture.allOf(
+                    moved.stream().map(renames::follow).toArray(CompletableFuture<?>[]::new)));
+    // A directory whose name was dropped has no path until it has been followed.
+    return valid.stream().anyMatch(s -> moved.contains(s.inode()))
+        ? CompletableFuture.allOf(invalid, KernelCache.until(followed, now + FOLLOW_NANOS))
+        : invalid;
   }
 
   /** Not before they are dropped: a rename that is under way may take one along. */

@@ -33,8 +33,17 @@ public final class ShownPages {
     int reads;
     int writes;
     boolean mayHavePages;
+
+    /** The kernel has no pages from this offset on, once the pending drops are done. */
+    long uncachedFrom;
+
     CompletableFuture<Void> filled = CompletableFuture.completedFuture(null);
     Optional<CompletableFuture<Void>> awaited = Optional.empty();
+
+    void getsPages() {
+      mayHavePages = true;
+      uncachedFrom = Long.MAX_VALUE;
+    }
   }
 
   private final Delegations delegations;
@@ -63,7 +72,9 @@ public final class ShownPages {
     synchronized (this) {
       OpenFile file = files.computeIfAbsent(inode, i -> new OpenFile());
       file.handles++;
-      file.mayHavePages |= mayHavePages;
+      if (mayHavePages) {
+        file.getsPages();
+      }
       filled = file.filled;
     }
     if (!filled.isDone()) {
@@ -95,7 +106,7 @@ public final class ShownPages {
       }
       // Later recalls drop these pages. An earlier recall or truncate has ended the validity.
       synchronized (this) {
-        file.mayHavePages = true;
+        file.getsPages();
       }
       return delegations.validNanos(a) > 0;
     } finally {
@@ -123,7 +134,7 @@ public final class ShownPages {
     Optional<CompletableFuture<Void>> awaited;
     synchronized (this) {
       file = files.getOrDefault(inode, new OpenFile());
-      file.mayHavePages = true;
+      file.getsPages();
       file.reads += reads;
       file.writes += writes;
       awaited = file.awaited.filter(dropped -> !dropped.isDone());
@@ -141,6 +152,23 @@ public final class ShownPages {
                 file.writes -= writes;
               }
             });
+  }
+
+  /**
+   * Drops the pages from an offset on, after a write that has bypassed them. Such a write locks no
+   * page, so its reply can wait for the result.
+   */
+  public CompletionStage<Void> bypassed(long inode, long offset) {
+    synchronized (this) {
+      OpenFile file = files.get(inode);
+      if (file == null || file.uncachedFrom <= offset) {
+        return CompletableFuture.completedFuture(null);
+      }
+      file.uncachedFrom = offset;
+    }
+    drops.drop(inode, offset);
+    return KernelCache.until(
+        drops.dropped(inode).toCompletableFuture().copy(), System.nanoTime() + LONGEST_NANOS);
   }
 
   /** Of those that are open. */

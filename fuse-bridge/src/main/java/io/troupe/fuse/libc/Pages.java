@@ -19,6 +19,7 @@ public final class Pages {
 
   private static final int SC_PAGESIZE = 30;
 
+  private static final int PROT_NONE = 0;
   private static final int PROT_READ_WRITE = 3;
   private static final int MAP_PRIVATE_ANONYMOUS_NORESERVE = 0x02 | 0x20 | 0x4000;
 
@@ -30,6 +31,8 @@ public final class Pages {
   private static final MethodHandle MUNMAP =
       Symbols.withErrno("munmap", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG));
 
+  private static final MethodHandle MPROTECT =
+      Symbols.plain("mprotect", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT));
   private static final MethodHandle SYSCONF =
       Symbols.plain("sysconf", FunctionDescriptor.of(JAVA_LONG, JAVA_INT));
 
@@ -71,6 +74,22 @@ public final class Pages {
     } catch (Throwable t) {
       throw Symbols.unexpected(t);
     }
+  }
+
+  /** Maps up to a page of memory that is directly followed by an inaccessible page. */
+  public static MemorySegment mapBeforeGuard(int bytes, Arena arena) {
+    long page = ofKernel();
+    MemorySegment both = map(2 * page, arena);
+    int result;
+    try {
+      result = (int) MPROTECT.invokeExact(both.address() + page, page, PROT_NONE);
+    } catch (Throwable t) {
+      throw Symbols.unexpected(t);
+    }
+    if (result != 0) {
+      throw new OutOfMemoryError("mprotect of a guard page has failed");
+    }
+    return both.asSlice(page - bytes, bytes);
   }
 
   private static void unmap(MemorySegment segment) {

@@ -2,6 +2,7 @@ package io.troupe.fuse.ops;
 
 import io.troupe.actors.fs.Attributes;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +19,22 @@ final class AttributeHistory {
   private final AtomicReferenceArray<@Nullable Attributes> slots =
       new AtomicReferenceArray<>(SLOTS);
 
+  private final AtomicLongArray checkedCapabilities = new AtomicLongArray(SLOTS);
+
+  /**
+   * Whether a write has to look for file capabilities. Like the kernel, the mount does so once
+   * after each refresh of the attributes.
+   */
+  boolean beginCapabilityCheck(long inode) {
+    return checkedCapabilities.getAndSet(slot(inode), inode) != inode;
+  }
+
+  void repeatCapabilityCheck(long inode) {
+    checkedCapabilities.setRelease(slot(inode), 0);
+  }
+
   void given(Attributes a) {
+    repeatCapabilityCheck(a.inode());
     slots.setRelease(slot(a.inode()), a);
   }
 

@@ -35,7 +35,14 @@ final class CopyFileRange implements Operation {
                 in.toOffset(),
                 Math.min(in.length(), Integer.MAX_VALUE)),
         (request, copied) -> {
-          session.attributes().written(in.toInode(), in.toOffset() + copied);
+          long end = in.toOffset() + copied;
+          session.attributes().written(in.toInode(), end);
+          if (copied > 0) {
+            session
+                .kernel()
+                .sizes()
+                .written(in.toInode(), request.pid(), in.toOffset(), end, false);
+          }
           WriteIn.writeReply(request.memory(), Request.REPLY_BODY, Math.toIntExact(copied));
           request.reply(WriteIn.REPLY_BYTES);
         });

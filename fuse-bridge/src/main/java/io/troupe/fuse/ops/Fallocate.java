@@ -56,6 +56,7 @@ final class Fallocate implements Operation {
           session.bequest().written(handle);
           if (!keepsSize) {
             session.attributes().written(inode, offset + length);
+            session.kernel().sizes().written(inode, request.pid(), offset, offset + length, false);
           }
           if (kills && session.attributes().withoutPrivileges(inode, false)) {
             request.invalidateAttributes(inode);

@@ -3,10 +3,12 @@ package io.troupe.fuse.ops;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
+import io.troupe.fuse.protocol.GetAttrIn;
 import io.troupe.fuse.protocol.Validity;
 import io.troupe.fuse.transport.Answer;
 import io.troupe.fuse.transport.Later;
 import io.troupe.fuse.transport.Request;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /** GETATTR and STATX: attributes of an inode. */
@@ -34,13 +36,36 @@ final class GetAttr implements Operation {
   private void answer(Request r, Attributes found) {
     if (session.pageDrops().isDropping(found.inode())) {
       behindDrop(r);
-    } else {
+      return;
+    }
+    Optional<CompletionStage<Void>> raised =
+        session.kernel().sizes().raise(found, r.pid(), isStat(r));
+    if (raised.isEmpty()) {
       attributes.send(r, found);
+      return;
+    }
+    Later later = r.later();
+    r.noReply();
+    replyAfter(raised, later, Result.ok(found));
+  }
+
+  private static boolean isStat(Request r) {
+    return !GetAttrIn.hasHandle(r.memory(), r.body());
+  }
+
+  private void replyAfter(
+      Optional<CompletionStage<Void>> raised, Later later, Result<Attributes> found) {
+    if (raised.isPresent()) {
+      var unused = raised.get().whenComplete((none, failure) -> reply(later, found));
+    } else {
+      reply(later, found);
     }
   }
 
   private void behindDrop(Request r) {
     long inode = r.nodeId();
+    int thread = r.pid();
+    boolean isStat = isStat(r);
     // A read may follow, which is to find no old pages. To drop them may take requests.
     Later later = r.later();
     r.noReply();
@@ -50,7 +75,14 @@ final class GetAttr implements Operation {
             .dropped(inode)
             .thenCompose(none -> find(inode))
             .exceptionally(failure -> Result.failed(Errno.EIO))
-            .thenAccept(found -> reply(later, found));
+            .thenAccept(
+                found ->
+                    replyAfter(
+                        found instanceof Result.Ok<Attributes>(Attributes a)
+                            ? session.kernel().sizes().raise(a, thread, isStat)
+                            : Optional.empty(),
+                        later,
+                        found));
   }
 
   private CompletionStage<Result<Attributes>> find(long inode) {

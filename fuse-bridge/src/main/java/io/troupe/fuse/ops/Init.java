@@ -44,7 +44,11 @@ final class Init implements Operation {
           | InitFlags.CACHE_SYMLINKS
           | InitFlags.HANDLE_KILLPRIV_V2
           | InitFlags.SETXATTR_EXT
-          | InitFlags.INIT_EXT;
+          | InitFlags.INIT_EXT
+          | InitFlags.DIRECT_IO_ALLOW_MMAP;
+
+  /** Marks a recorded offer whose DIRECT_IO_ALLOW_MMAP was accepted; release 0.2 declined it. */
+  private static final long ACCEPTED_MMAP = 1L << 63;
 
   private final long wanted;
   private volatile Optional<InitIn> offer = Optional.empty();
@@ -79,15 +83,19 @@ final class Init implements Operation {
     r.reply(InitOut.BYTES);
   }
 
-  /** What the kernel has offered; only after INIT. */
+  /** What the kernel has offered, for {@link #wasDone}; only after INIT. */
   InitIn offer() {
-    return offer.orElseThrow();
+    InitIn in = offer.orElseThrow();
+    long mark = agreed(InitFlags.DIRECT_IO_ALLOW_MMAP) ? ACCEPTED_MMAP : 0;
+    return new InitIn(
+        in.major(), in.minor(), in.maxReadAheadBytes(), (in.flags() & ~ACCEPTED_MMAP) | mark);
   }
 
-  /** It was answered by the process before, which wanted the same. */
+  /** An earlier process has answered INIT, and recorded this {@link #offer}. */
   void wasDone(int minor, long flags) {
     offer = Optional.of(new InitIn(MAJOR, minor, 0, flags));
-    agreed = wanted & flags;
+    long declined = (flags & ACCEPTED_MMAP) == 0 ? InitFlags.DIRECT_IO_ALLOW_MMAP : 0;
+    agreed = wanted & flags & ~declined;
     done = true;
   }
 
@@ -98,6 +106,11 @@ final class Init implements Operation {
 
   boolean agreed(long flag) {
     return (agreed & flag) != 0;
+  }
+
+  /** Whether the kernel can expire a name without dropping it: from Linux 6.2. */
+  boolean expiresNames() {
+    return offer.filter(in -> in.minor() >= 38).isPresent();
   }
 
   /** Whether a reply to SETATTR counts for nothing behind a notification: from Linux 6.16. */

@@ -28,13 +28,9 @@ final class Lookup implements Operation {
         name.equals(SELF)
             ? session.fs().getAttributes(r.nodeId())
             : session.heldOpens().lookup(r.pid(), r.nodeId(), name);
-    if (session.caching().absentEntries().isNone() && !session.kernel().isCoherent()) {
-      r.answer(found, Replies.entry(session, name));
-    } else {
-      r.answer(
-          found.thenApply(Lookup::presence),
-          (request, presence) -> replyPresence(request, name, presence));
-    }
+    r.answer(
+        found.thenApply(Lookup::presence),
+        (request, presence) -> replyPresence(request, name, presence));
   }
 
   /** Absence becomes a value, so that the kernel can be told how long it holds. */
@@ -50,6 +46,7 @@ final class Lookup implements Operation {
     if (found.isPresent()) {
       Replies.entry(session, name).send(r, found.get());
     } else {
+      session.kernel().names().resolved(r.nodeId(), name, 0);
       Validity valid =
           session.kernel().isCoherent()
               ? session.kernel().names().give(r.nodeId(), name, 0)

@@ -13,12 +13,24 @@ final class OpenFiles {
   /** With the inode where programs may change it in a mapping. */
   private final Map<Long, Long> handles = new ConcurrentHashMap<>();
 
+  private final Set<Long> direct = ConcurrentHashMap.newKeySet();
+
+  /** The handle has FOPEN_DIRECT_IO, or is inherited and may have it. */
+  void markDirect(long handle) {
+    direct.add(handle);
+  }
+
+  boolean isDirect(long handle) {
+    return direct.contains(handle);
+  }
+
   void opened(long handle, long inode, boolean readWrite) {
     handles.put(handle, readWrite ? inode : NONE);
   }
 
   /** Whether it was there. */
   boolean released(long handle) {
+    direct.remove(handle);
     return handles.remove(handle) != null;
   }
 

@@ -5,10 +5,12 @@ import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.fs.Name;
 import io.troupe.fuse.protocol.EntryOut;
+import io.troupe.fuse.protocol.InitFlags;
 import io.troupe.fuse.protocol.OpenIn;
 import io.troupe.fuse.protocol.OpenOut;
 import io.troupe.fuse.transport.Request;
 import io.troupe.gateway.fs.OpenedFile;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
@@ -48,8 +50,7 @@ final class Opening {
   /** Cut to nothing. */
   CompletionStage<Result<OpenedFile>> truncated(OpenedFile file) {
     return session
-        .fs()
-        .truncate(file.attributes().inode(), 0)
+        .changed(session.fs().truncate(file.attributes().inode(), 0))
         .thenCompose(cut -> openedAs(file, cut));
   }
 
@@ -84,7 +85,18 @@ final class Opening {
     session
         .openFiles()
         .opened(opened.handle(), opened.attributes().inode(), OpenIn.isReadWrite(openFlags));
+    Attributes a = opened.attributes();
+    Attributes cached =
+        OpenIn.truncates(openFlags) ? a : session.attributes().last(a.inode()).orElse(a);
+    session.kernel().sizes().opened(a.inode(), Optional.of(cached));
     int flags = 0;
+    if (OpenIn.appends(openFlags)
+        && (!OpenIn.isReadWrite(openFlags)
+            || session.init().agreed(InitFlags.DIRECT_IO_ALLOW_MMAP))) {
+      // The page cache would split a write, and another mount could append between the parts.
+      flags |= OpenOut.DIRECT_IO;
+      session.openFiles().markDirect(opened.handle());
+    }
     if (OpenIn.isReadOnly(openFlags)) {
       // There is nothing to wait for at close.
       flags |= OpenOut.NO_FLUSH;

@@ -14,10 +14,12 @@ import io.troupe.fuse.transport.Channel;
 import io.troupe.fuse.transport.Handler;
 import io.troupe.fuse.transport.Request;
 import io.troupe.gateway.fs.InodeFileSystem;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.IntConsumer;
 import java.util.stream.Collectors;
@@ -130,7 +132,12 @@ public final class Operations implements Handler {
     session.fs().delegations().takeFor(session.kernel());
   }
 
-  /** What the kernel has offered in INIT. */
+  /** Names the mount point, below which renamed directories are looked up. */
+  public void mountedOn(Path directory) {
+    session.kernel().renames().start(directory);
+  }
+
+  /** What the kernel has offered in INIT, in the form that a takeover expects. */
   public InitIn offer() {
     return init.offer();
   }
@@ -149,6 +156,8 @@ public final class Operations implements Handler {
     for (NotedHandles.Handle h : session.bequest().takeOver(estate)) {
       session.openFiles().opened(h.file().handle(), h.file().inode(), h.readWrite());
       session.kernel().pages().opened(h.file().inode(), true);
+      session.kernel().sizes().opened(h.file().inode(), Optional.empty());
+      session.openFiles().markDirect(h.file().handle());
     }
   }
 

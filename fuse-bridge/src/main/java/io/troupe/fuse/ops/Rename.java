@@ -9,7 +9,9 @@ import io.troupe.fuse.cache.ShownNames;
 import io.troupe.fuse.protocol.RenameIn;
 import io.troupe.fuse.transport.Request;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /** RENAME: without flags. */
 final class Rename implements Operation {
@@ -32,21 +34,24 @@ final class Rename implements Operation {
     Optional<Attributes> moved = removing.target(r.nodeId(), name);
     Optional<Attributes> there = removing.target(newParent, newName);
     ShownNames shown = session.kernel().names();
-    Runnable forth = shown.moves(r.nodeId(), name, newParent, newName);
-    Runnable back =
+    var forth = shown.moves(r.nodeId(), name, newParent, newName);
+    Supplier<CompletableFuture<Void>> back =
         mode == RenameMode.EXCHANGE
             ? shown.moves(newParent, newName, r.nodeId(), name)
-            : () -> shown.gone(r.nodeId(), name);
+            : () -> {
+              shown.gone(r.nodeId(), name);
+              return CompletableFuture.completedFuture(null);
+            };
     CompletionStage<Result<Done>> renamed =
-        removing.inDirectory(
-            r.nodeId(), session.fs().rename(r.nodeId(), name, newParent, newName, mode));
+        Stages.then(
+            removing.inDirectory(
+                r.nodeId(), session.fs().rename(r.nodeId(), name, newParent, newName, mode)),
+            done -> forth.get().thenCombine(back.get(), (first, second) -> Result.ok(done)));
     r.answer(
         newParent == r.nodeId() ? renamed : removing.inDirectory(newParent, renamed),
         (request, done) -> {
           // The kernel does not ask for what it has renamed itself.
           moved.ifPresent(a -> session.names().given(newParent, newName, a));
-          forth.run();
-          back.run();
           if (mode == RenameMode.EXCHANGE) {
             there.ifPresent(a -> session.names().given(request.nodeId(), name, a));
           } else if (moved.isPresent() && there.isPresent()) {

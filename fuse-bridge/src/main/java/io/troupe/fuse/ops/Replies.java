@@ -40,7 +40,16 @@ final class Replies {
   /** Writes what the kernel may know of an inode that it has asked for by a name. */
   static void entry(Session session, Request r, long at, Name name, Attributes found) {
     Attributes a = session.accessTimes().toldOf(found);
+    long size = session.kernel().sizes().entrySize(a);
+    boolean isCurrent = size == a.sizeBytes();
+    if (!isCurrent) {
+      a = a.withSize(size, a.truncateEpoch());
+    }
     session.attributes().given(a);
+    if (a.isDirectory() && !name.isDots()) {
+      session.kernel().names().resolved(r.nodeId(), name, a.inode());
+      session.kernel().directories().put(r.nodeId(), name, a.inode());
+    }
     OptionalLong taken = session.spaceTaken().known(a);
     EntryOut.write(
         r.memory(),
@@ -48,7 +57,7 @@ final class Replies {
         a,
         taken.orElse(a.sizeBytes()),
         session.kernel().names().give(r.nodeId(), name, a.inode()),
-        taken.isPresent() ? validity(session, r, found, true) : Validity.NONE);
+        isCurrent && taken.isPresent() ? validity(session, r, found, true) : Validity.NONE);
     EntryOut.renumber(r.memory(), at, session.notifier().roots());
   }
 

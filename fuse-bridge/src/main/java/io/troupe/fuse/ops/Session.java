@@ -26,6 +26,11 @@ final class Session {
   private final NameHistory names = new NameHistory();
   private final RemovedInodes removed = new RemovedInodes();
   private final StaleOpens staleOpens = new StaleOpens();
+  private final AppendSequencer appends =
+      new AppendSequencer(
+          (delay, task) ->
+              CompletableFuture.delayedExecutor(delay.toNanos(), TimeUnit.NANOSECONDS)
+                  .execute(task));
   private final HeldOpens heldOpens;
   private final AccessTimes accessTimes;
   private final SpaceTaken spaceTaken;
@@ -46,7 +51,7 @@ final class Session {
     this.clock = clock;
     this.kernel =
         new KernelCache(
-            fs.delegations(), notifier, pageDrops, caching.entries(), caching.attributes());
+            fs, notifier, pageDrops, caching.entries(), caching.attributes(), init::expiresNames);
     Executor soon = CompletableFuture.delayedExecutor(SOON_MILLIS, TimeUnit.MILLISECONDS);
     this.spaceTaken = new SpaceTaken(fs, clock);
     this.heldOpens = new HeldOpens(fs, soon);
@@ -92,6 +97,7 @@ final class Session {
   /** The kernel has dropped the inode, with all that it had of it. */
   void forgotten(long inode) {
     pages.forgotten(inode);
+    kernel.directories().remove(inode);
     removed.forgotten(inode);
   }
 
@@ -100,6 +106,7 @@ final class Session {
     fs.locks().end();
     accessTimes.end();
     heldOpens.end();
+    kernel.renames().stop();
   }
 
   HeldOpens heldOpens() {
@@ -130,8 +137,19 @@ final class Session {
   CompletionStage<Result<Done>> release(long inode, long handle) {
     if (openFiles.released(handle)) {
       kernel.pages().released(inode);
+      kernel.sizes().released(inode);
+      appends.released(handle);
     }
     return bequest.release(inode, handle);
+  }
+
+  /** Completes when the kernel may be given the result of a truncate or attribute change. */
+  CompletionStage<Result<Attributes>> changed(CompletionStage<Result<Attributes>> change) {
+    return Stages.then(change, a -> kernel.sizes().changed(a).thenApply(none -> Result.ok(a)));
+  }
+
+  AppendSequencer appends() {
+    return appends;
   }
 
   PageDrops pageDrops() {

@@ -39,12 +39,16 @@ final class SetAttr implements Operation {
   public void handle(Request r) {
     int valid = SetAttrIn.valid(r.memory(), r.body());
     if ((valid & (SetAttrIn.ATIME | SetAttrIn.ATIME_NOW)) == 0) {
-      r.answer(apply(r), attributes);
+      r.answer(session.changed(apply(r)), attributes);
       return;
     }
     Memo memo = Memo.ofCall();
     r.answer(
-        session.accessTimes().isSet(r.nodeId()).thenCompose(none -> memo.during(() -> apply(r))),
+        session.changed(
+            session
+                .accessTimes()
+                .isSet(r.nodeId())
+                .thenCompose(none -> memo.during(() -> apply(r)))),
         attributes);
   }
 

@@ -44,6 +44,7 @@ final class SetXattr implements Operation {
 
   private void set(Request r, Name name, byte[] value, XattrMode mode) {
     long inode = r.nodeId();
+    session.attributes().repeatCapabilityCheck(r.nodeId());
     session.newFiles().changes(inode);
     CompletionStage<Result<Done>> set = session.fs().setXattr(inode, name, value, mode);
     boolean kills = // which the kernel says of the list for new files, too

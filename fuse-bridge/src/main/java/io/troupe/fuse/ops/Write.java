@@ -6,24 +6,25 @@ import io.troupe.actors.fs.Attributes;
 import io.troupe.actors.volume.AttributeChange;
 import io.troupe.fuse.protocol.WriteIn;
 import io.troupe.fuse.transport.Request;
+import io.troupe.gateway.succession.Memo;
 import java.lang.foreign.MemorySegment;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /** WRITE: straight from the request. */
 final class Write implements Operation {
   private final Session session;
+  private final DirectWrites direct;
 
   Write(Session session) {
     this.session = session;
+    direct = new DirectWrites(session);
   }
 
   @Override
   public void handle(Request r) {
     MemorySegment m = r.memory();
     long payload = r.body() + WriteIn.BYTES;
-    long offset = WriteIn.offset(m, r.body());
     int size = WriteIn.size(m, r.body());
     if (size < 0 || payload + size > r.end()) {
       r.fail(Errno.EINVAL);
@@ -35,35 +36,37 @@ final class Write implements Operation {
     long inode = r.nodeId();
     boolean takesSetGid =
         kills && session.attributes().last(inode).filter(a -> takesSetGid(r, a)).isPresent();
-    if (WriteIn.appends(m, r.body())) {
-      r.answer(
-          session
-              .kernel()
-              .pages()
-              .writing(
-                  inode,
-                  () ->
-                      withoutSetGid(
-                          inode, takesSetGid, () -> session.fs().append(handle, source, kills))),
-          (request, at) -> replyAppended(request, handle, offset, at, size, kills, takesSetGid));
-    } else {
-      boolean isSynchronous = WriteIn.isSynchronous(m, r.body());
-      r.answer(
-          session
-              .kernel()
-              .pages()
-              .writing(
-                  inode,
-                  () ->
-                      withoutSetGid(
-                          inode,
-                          takesSetGid,
-                          () ->
-                              isSynchronous
-                                  ? session.fs().writeThrough(handle, offset, source, kills)
-                                  : session.fs().write(handle, offset, source, kills))),
-          (request, written) -> reply(request, handle, offset, written, kills, takesSetGid));
+    Memo memo = Memo.ofCall();
+    Supplier<CompletionStage<Result<Long>>> write =
+        () -> withoutSetGid(r, takesSetGid, () -> store(r, memo, source, kills));
+    boolean isDirect = WriteIn.bypassesCache(m, r.body()) && session.openFiles().isDirect(handle);
+    r.answer(
+        isDirect ? direct.run(r, write) : session.kernel().pages().writing(inode, write),
+        (request, at) -> reply(request, at, isDirect, takesSetGid));
+  }
+
+  /** Yields the offset at which the data was written. */
+  private CompletionStage<Result<Long>> store(
+      Request r, Memo memo, MemorySegment source, boolean kills) {
+    MemorySegment m = r.memory();
+    long handle = WriteIn.handle(m, r.body());
+    long offset = WriteIn.offset(m, r.body());
+    if (!WriteIn.appends(m, r.body())) {
+      CompletionStage<Result<Integer>> written =
+          WriteIn.isSynchronous(m, r.body())
+              ? session.fs().writeThrough(handle, offset, source, kills)
+              : session.fs().write(handle, offset, source, kills);
+      return written.thenApply(
+          result -> result instanceof Result.Failed<Integer> f ? f.<Long>as() : Result.ok(offset));
     }
+    Supplier<CompletionStage<Result<Long>>> append =
+        () -> memo.during(() -> session.fs().append(handle, source, kills));
+    if (!WriteIn.hasDirectFlag(m, r.body())) {
+      return append.get();
+    }
+    return Stages.then(
+        Memo.NONE.during(() -> session.fs().getAttributes(r.nodeId())),
+        file -> session.appends().inOrder(handle, file, offset, (int) source.byteSize(), append));
   }
 
   private static boolean takesSetGid(Request r, Attributes a) {
@@ -72,38 +75,32 @@ final class Write implements Operation {
 
   /** What the file system takes away by itself does not depend on who writes; this does. */
   private <T> CompletionStage<Result<T>> withoutSetGid(
-      long inode, boolean takesSetGid, Supplier<CompletionStage<Result<T>>> write) {
+      Request r, boolean takesSetGid, Supplier<CompletionStage<Result<T>>> write) {
     if (!takesSetGid) {
       return write.get();
     }
-    return session
-        .fs()
-        .setAttributes(inode, AttributeChange.NONE.withClearSetGid())
-        .thenCompose(
-            taken ->
-                taken instanceof Result.Failed<Attributes> f
-                    ? CompletableFuture.completedFuture(f.as())
-                    : write.get());
+    // The request's memo belongs to the append.
+    AttributeChange change = AttributeChange.NONE.withClearSetGid();
+    return Stages.then(
+        Memo.NONE.during(() -> session.fs().setAttributes(r.nodeId(), change)), a -> write.get());
   }
 
-  /**
-   * Where another client has changed the size, the kernel has the bytes in the wrong place, and
-   * will have until it is told: it asks for no size before it appends. A close waits until it
-   * knows.
-   */
-  private void replyAppended(
-      Request r, long handle, long offset, long at, int size, boolean kills, boolean takesSetGid) {
-    if (at != offset) {
-      session.pageDrops().drop(r.nodeId(), Math.min(at, offset));
-    }
-    reply(r, handle, at, size, kills, takesSetGid);
-  }
-
-  private void reply(
-      Request r, long handle, long offset, int written, boolean kills, boolean takesSetGid) {
+  private void reply(Request r, long at, boolean isDirect, boolean takesSetGid) {
+    MemorySegment m = r.memory();
     long inode = r.nodeId();
-    session.bequest().written(handle);
-    session.attributes().written(inode, offset + written);
+    long offset = WriteIn.offset(m, r.body());
+    int written = WriteIn.size(m, r.body());
+    boolean kills = WriteIn.killsPrivileges(m, r.body());
+    if (at != offset && !isDirect) {
+      // Another client has changed the size, so the kernel has cached the data in the wrong place.
+      session.pageDrops().drop(inode, Math.min(at, offset));
+    }
+    session.bequest().written(WriteIn.handle(m, r.body()));
+    session.attributes().written(inode, Math.min(at, offset) + written);
+    session
+        .kernel()
+        .sizes()
+        .written(inode, r.pid(), offset, offset + written, at == offset && !isDirect);
     if (kills && session.attributes().withoutPrivileges(inode, takesSetGid)) {
       r.invalidateAttributes(inode);
     }

@@ -28,6 +28,9 @@ public final class InitFlags {
   public static final long SETXATTR_EXT = 1L << 29;
   public static final long INIT_EXT = 1L << 30;
 
+  /** Handles with {@link OpenOut#DIRECT_IO} allow shared mappings. From Linux 6.6. */
+  public static final long DIRECT_IO_ALLOW_MMAP = 1L << 36;
+
   /** Only offered: it sends requests again that were not answered. From Linux 6.9. */
   public static final long HAS_RESEND = 1L << 39;
 

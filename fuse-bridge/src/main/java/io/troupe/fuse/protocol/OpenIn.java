@@ -18,6 +18,7 @@ public final class OpenIn {
   private static final int O_RDWR = 2;
   private static final int O_EXCL = 0200;
   private static final int O_TRUNC = 01000;
+  private static final int O_APPEND = 02000;
   private static final int O_NOATIME = 01000000;
 
   private OpenIn() {}
@@ -43,6 +44,10 @@ public final class OpenIn {
   /** Whether reading is to be seen by the access time: O_NOATIME says that it is not. */
   public static boolean marksAccess(int flags) {
     return isReadOnly(flags) && (flags & O_NOATIME) == 0;
+  }
+
+  public static boolean appends(int flags) {
+    return !isReadOnly(flags) && (flags & O_APPEND) != 0;
   }
 
   public static boolean isExclusive(int flags) {

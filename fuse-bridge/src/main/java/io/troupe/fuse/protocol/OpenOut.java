@@ -13,6 +13,9 @@ import java.lang.foreign.MemorySegment;
 public final class OpenOut {
   public static final int BYTES = 16;
 
+  /** Reads and writes on this handle bypass the page cache. */
+  public static final int DIRECT_IO = 1;
+
   /** The pages that the kernel has of the file stay. */
   public static final int KEEP_CACHE = 1 << 1;
 

@@ -17,12 +17,17 @@ public final class StoreOut {
 
   private StoreOut() {}
 
+  /** Writes the notification without its data. */
+  public static void writeHeader(MemorySegment s, long at, long inode, long offset, int bytes) {
+    Fields.u64(s, at, inode);
+    Fields.u64(s, at + 8, offset);
+    Fields.u32(s, at + 16, bytes);
+    Fields.u32(s, at + 20, 0);
+  }
+
   /** Writes the notification for data at the start of a file. */
   public static void write(MemorySegment s, long at, long inode, MemorySegment data) {
-    Fields.u64(s, at, inode);
-    Fields.u64(s, at + 8, 0);
-    Fields.u32(s, at + 16, (int) data.byteSize());
-    Fields.u32(s, at + 20, 0);
+    writeHeader(s, at, inode, 0, (int) data.byteSize());
     MemorySegment.copy(data, 0, s, at + BYTES, data.byteSize());
   }
 }

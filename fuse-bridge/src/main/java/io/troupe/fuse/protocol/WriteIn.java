@@ -17,11 +17,15 @@ public final class WriteIn {
   public static final int REPLY_BYTES = 8;
 
   private static final int CACHE = 1;
+  private static final int LOCK_OWNER = 1 << 1;
   private static final int KILL_SUIDGID = 1 << 2;
   private static final int O_APPEND = 02000;
 
   /** O_SYNC includes this bit. */
   private static final int O_DSYNC = 010000;
+
+  /** The bit that O_SYNC adds to O_DSYNC. */
+  private static final int O_SYNC = 04000000;
 
   /** x86 and arm64 have the same two numbers for O_DIRECT and O_DIRECTORY, the other way round. */
   private static final int O_DIRECT = 040000 | 0200000;
@@ -46,12 +50,27 @@ public final class WriteIn {
 
   /**
    * Whether it belongs behind the end of the file, wherever that is: the offset is the end that the
-   * kernel knows. Not of what comes from mapped pages, nor of direct I/O, of which the kernel sends
-   * the parts of one write at the same time.
+   * kernel knows. Not of what comes from mapped pages.
    */
   public static boolean appends(MemorySegment s, long at) {
-    return (Fields.u32(s, at + 32) & (O_APPEND | O_DIRECT)) == O_APPEND
-        && (Fields.u32(s, at + 20) & CACHE) == 0;
+    return (Fields.u32(s, at + 32) & O_APPEND) != 0 && (Fields.u32(s, at + 20) & CACHE) == 0;
+  }
+
+  public static boolean hasDirectFlag(MemorySegment s, long at) {
+    return (Fields.u32(s, at + 32) & O_DIRECT) != 0;
+  }
+
+  /** Whether the data bypasses the page cache. Only such writes name a lock owner. */
+  public static boolean bypassesCache(MemorySegment s, long at) {
+    return (Fields.u32(s, at + 20) & LOCK_OWNER) != 0;
+  }
+
+  public static boolean syncsData(MemorySegment s, long at) {
+    return (Fields.u32(s, at + 32) & O_DSYNC) != 0;
+  }
+
+  public static boolean syncsAttributes(MemorySegment s, long at) {
+    return (Fields.u32(s, at + 32) & O_SYNC) != 0;
   }
 
   /** Whether the file was opened with O_DIRECT, O_SYNC or O_DSYNC. */

@@ -3,10 +3,12 @@ package io.troupe.fuse.transport;
 import io.troupe.actors.fs.Name;
 import io.troupe.actors.id.FileId;
 import io.troupe.fuse.libc.CallState;
+import io.troupe.fuse.libc.Pages;
 import io.troupe.fuse.protocol.InvalEntryOut;
 import io.troupe.fuse.protocol.InvalInodeOut;
 import io.troupe.fuse.protocol.ReplyHeader;
 import io.troupe.fuse.protocol.Roots;
+import io.troupe.fuse.protocol.StoreOut;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.time.Duration;
@@ -98,15 +100,42 @@ public final class Notifier {
    * It drops a name.
    *
    * @param flags of {@link InvalEntryOut}
+   * @return whether the kernel has found the name
    */
-  public CompletableFuture<Void> name(long directory, Name name, int flags) {
+  public CompletableFuture<Boolean> name(long directory, Name name, int flags) {
+    return CompletableFuture.supplyAsync(
+        () ->
+            send(
+                    InvalEntryOut.CODE,
+                    InvalEntryOut.bytes(name),
+                    (m, at) -> InvalEntryOut.write(m, at, nodeOf(directory), name, flags))
+                == 0,
+        atOnce);
+  }
+
+  /**
+   * Raises the kernel's size of a file, and leaves its pages as they are.
+   *
+   * <p>Only FUSE_NOTIFY_STORE sets the size unconditionally, and only if it has data. Real data
+   * could overwrite a concurrent write in the page cache. So the one byte of this store lies in
+   * inaccessible memory: {@code fuse_notify_store} sets the size, and then fails with EFAULT.
+   *
+   * @param sizeBytes evaluated just before the notification; 0 cancels it
+   */
+  public CompletableFuture<Void> raiseSize(long inode, LongSupplier sizeBytes) {
     return CompletableFuture.runAsync(
         () -> {
-          int unused =
-              send(
-                  InvalEntryOut.CODE,
-                  InvalEntryOut.bytes(name),
-                  (m, at) -> InvalEntryOut.write(m, at, nodeOf(directory), name, flags));
+          long size = sizeBytes.getAsLong();
+          if (size == 0) {
+            return;
+          }
+          try (Arena arena = Arena.ofConfined()) {
+            int headers = ReplyHeader.BYTES + StoreOut.BYTES;
+            MemorySegment m = Pages.mapBeforeGuard(headers, arena);
+            ReplyHeader.write(m, 0, headers + 1, StoreOut.CODE, 0);
+            StoreOut.writeHeader(m, ReplyHeader.BYTES, inode, size - 1, 1);
+            int unused = transmit(m, headers + 1, arena);
+          }
         },
         atOnce);
   }
@@ -134,15 +163,21 @@ public final class Notifier {
   }
 
   private int send(int code, int bodyBytes, ObjLongConsumer<MemorySegment> body) {
-    long stamp = use.tryReadLock();
-    if (stamp == 0) {
-      return 0;
-    }
     try (Arena arena = Arena.ofConfined()) {
       int bytes = ReplyHeader.BYTES + bodyBytes;
       MemorySegment m = arena.allocate(bytes, Long.BYTES);
       ReplyHeader.write(m, 0, bytes, code, 0);
       body.accept(m, ReplyHeader.BYTES);
+      return transmit(m, bytes, arena);
+    }
+  }
+
+  private int transmit(MemorySegment m, int bytes, Arena arena) {
+    long stamp = use.tryReadLock();
+    if (stamp == 0) {
+      return 0;
+    }
+    try {
       CallState state = CallState.in(arena.allocate(CallState.BYTES, Long.BYTES));
       return channel.map(c -> c.send(m.address(), bytes, state)).orElse(0);
     } finally {

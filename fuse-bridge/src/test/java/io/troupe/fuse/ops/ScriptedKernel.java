@@ -40,6 +40,11 @@ final class ScriptedKernel implements AutoCloseable {
     thread.start();
   }
 
+  /** For notifications, which arrive among the replies. */
+  Channel channel() {
+    return new Queues();
+  }
+
   /** What sends answer from now on. */
   void answerSendsWith(int result) {
     sendResult = result;

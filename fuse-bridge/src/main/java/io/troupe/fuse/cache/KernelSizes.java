@@ -1,0 +1,166 @@
+package io.troupe.fuse.cache;
+
+import io.troupe.actors.fs.Attributes;
+import io.troupe.fuse.transport.Notifier;
+import io.troupe.fuse.transport.PageDrops;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Keeps the kernel's size of each open file from lagging behind the size that GETATTR reports.
+ *
+ * <p>Linux discards a GETATTR reply if the inode was updated or invalidated since the request, or
+ * if a write is extending it ({@code fuse_change_attributes}). stat(2) still returns the reply, but
+ * lseek(2), read(2) and page faults use the old size. So the mount raises the kernel's size with a
+ * notification before it reports a larger one. {@link SizeBound} decides when. Thread-safe.
+ */
+public final class KernelSizes {
+  /** A notification can wait for a page that a request to an unavailable OSD has locked. */
+  private static final long WAIT_NANOS = Duration.ofSeconds(1).toNanos();
+
+  private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
+
+  /** Guarded by its own monitor, except {@code handles}, which the map guards. */
+  private static final class OpenFile {
+    final SizeBound bound = new SizeBound();
+    int handles;
+    CompletableFuture<Void> lastRaise = DONE;
+
+    /** At most one raise runs and one is queued. */
+    boolean isRaiseQueued;
+  }
+
+  private final Notifier notifier;
+  private final PageDrops drops;
+  private final Map<Long, OpenFile> files = new ConcurrentHashMap<>();
+
+  KernelSizes(Notifier notifier, PageDrops drops) {
+    this.notifier = notifier;
+    this.drops = drops;
+  }
+
+  /**
+   * Counts a handle.
+   *
+   * @param cached the attributes that the kernel has, if they are known
+   */
+  public void opened(long inode, Optional<Attributes> cached) {
+    files.compute(
+        inode,
+        (i, present) -> {
+          OpenFile file = present == null ? new OpenFile() : present;
+          if (file.handles++ == 0) {
+            cached.ifPresent(file.bound::reset);
+          }
+          return file;
+        });
+  }
+
+  public void released(long inode) {
+    files.computeIfPresent(inode, (i, file) -> --file.handles == 0 ? null : file);
+  }
+
+  /** See {@link SizeBound#written}. */
+  public void written(long inode, int thread, long offset, long end, boolean isCached) {
+    OpenFile file = files.get(inode);
+    if (file != null) {
+      synchronized (file) {
+        file.bound.written(thread, offset, end, isCached);
+      }
+    }
+  }
+
+  /** See {@link SizeBound#limitEntries}. */
+  public void limitEntries(long inode, long sizeBytes) {
+    OpenFile file = files.get(inode);
+    if (file != null) {
+      synchronized (file) {
+        file.bound.limitEntries(sizeBytes);
+      }
+    }
+  }
+
+  /** The size that a lookup or listing may report. */
+  public long entrySize(Attributes a) {
+    OpenFile file = files.get(a.inode());
+    if (file == null) {
+      return a.sizeBytes();
+    }
+    synchronized (file) {
+      return file.bound.entrySize(a.sizeBytes());
+    }
+  }
+
+  /**
+   * Records a local truncate or attribute change. Its reply has to wait for the returned stage, or
+   * an earlier raise could undo the truncate in the kernel.
+   */
+  public CompletionStage<Void> changed(Attributes a) {
+    OpenFile file = files.get(a.inode());
+    if (file == null) {
+      return DONE;
+    }
+    synchronized (file) {
+      file.bound.reset(a);
+      return bounded(file.lastRaise);
+    }
+  }
+
+  /**
+   * Prepares the kernel for a GETATTR reply.
+   *
+   * @param isStat whether the caller gets the reply itself, unlike a read or lseek
+   * @return what the reply has to wait for, if anything
+   */
+  public Optional<CompletionStage<Void>> raise(Attributes a, int thread, boolean isStat) {
+    OpenFile file = files.get(a.inode());
+    if (file == null) {
+      return Optional.empty();
+    }
+    synchronized (file) {
+      if (!file.bound.needsRaise(a, thread, isStat, System.nanoTime())) {
+        return Optional.empty();
+      }
+      if (!file.isRaiseQueued) {
+        file.isRaiseQueued = true;
+        file.lastRaise =
+            file.lastRaise.exceptionally(failure -> null).thenCompose(none -> run(a.inode(), file));
+      }
+      return Optional.of(bounded(file.lastRaise));
+    }
+  }
+
+  private CompletionStage<Void> run(long inode, OpenFile file) {
+    SizeBound.Raise raise;
+    synchronized (file) {
+      file.isRaiseQueued = false;
+      raise = file.bound.nextRaise();
+    }
+    if (raise.dropsPages()) {
+      drops.drop(inode, 0);
+    }
+    return drops
+        .dropped(inode)
+        .thenCompose(none -> notifier.raiseSize(inode, () -> begin(file, raise)))
+        .thenRun(
+            () -> {
+              synchronized (file) {
+                file.bound.finish(raise);
+              }
+            });
+  }
+
+  private static long begin(OpenFile file, SizeBound.Raise raise) {
+    synchronized (file) {
+      return file.bound.begin(raise);
+    }
+  }
+
+  private static CompletionStage<Void> bounded(CompletableFuture<Void> raise) {
+    return raise.isDone() ? DONE : KernelCache.until(raise.copy(), System.nanoTime() + WAIT_NANOS);
+  }
+}

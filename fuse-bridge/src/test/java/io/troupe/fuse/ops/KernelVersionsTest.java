@@ -1,0 +1,97 @@
+package io.troupe.fuse.ops;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.troupe.actors.errors.Errno;
+import io.troupe.actors.fs.Name;
+import io.troupe.fuse.Intercepted;
+import io.troupe.fuse.memory.MemoryFileSystem;
+import io.troupe.fuse.protocol.InitFlags;
+import io.troupe.fuse.protocol.InvalEntryOut;
+import io.troupe.fuse.protocol.Opcode;
+import io.troupe.fuse.protocol.Validity;
+import io.troupe.gateway.delegation.Delegations;
+import java.time.InstantSource;
+import java.util.Optional;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/** A strict mount on kernels that lack a feature. */
+@Timeout(30)
+final class KernelVersionsTest {
+  private static final Validity SECOND = new Validity(1, 0);
+  private static final Caching CACHING = new Caching(SECOND, SECOND, Validity.NONE, true, true);
+  private static final int LINUX_6_1 = 37;
+  private static final int LINUX_6_19 = 45;
+
+  private final MemoryFileSystem memory = MemoryFileSystem.inline();
+  private final Intercepted calls =
+      new Intercepted(
+          memory,
+          (method, arguments) ->
+              method.equals("delegations") ? Optional.of(new Held()) : Optional.empty());
+  private final Operations operations = new Operations(calls.fs(), CACHING, InstantSource.system());
+  private final ScriptedKernel kernel = new ScriptedKernel(operations);
+
+  private static final class Held implements Delegations {
+    @Override
+    public boolean areTaken() {
+      return true;
+    }
+
+    @Override
+    public long validNanos(long directory, Name name, long inode) {
+      return name.equals(Name.of("held")) ? Long.MAX_VALUE : 0;
+    }
+  }
+
+  @AfterEach
+  void end() {
+    kernel.close();
+  }
+
+  private void boot(int minor) {
+    assertThat(kernel.ask(Opcode.INIT, 0, 7, minor, 131072, -1, -1, new byte[44]).error()).isZero();
+    operations.notifyBy(kernel.channel());
+  }
+
+  @Test
+  void missingNamesAreNotCachedIfTheKernelCannotInvalidateThem() {
+    boot(LINUX_6_19);
+    kernel.answerSendsWith(-Errno.ENOENT.code());
+
+    for (int i = 0; i < 20; i++) {
+      ScriptedKernel.Reply reply = kernel.ask(Opcode.LOOKUP, 1, "held");
+      while (reply.error() == InvalEntryOut.CODE) {
+        reply = kernel.reply();
+      }
+      assertThat(reply.error()).isEqualTo(-Errno.ENOENT.code());
+    }
+  }
+
+  @Test
+  void aRenamedDirectoryIsNotDroppedIfTheKernelCannotExpireIt() {
+    boot(LINUX_6_1);
+    assertThat(kernel.ask(Opcode.MKDIR, 1, 0755, 0, "held").error()).isZero();
+
+    assertThat(kernel.ask(Opcode.RENAME, 1, 1L, "held", "new").error()).isZero();
+
+    // A notification would arrive in place of one of these replies.
+    for (int i = 0; i < 500; i++) {
+      assertThat(kernel.ask(Opcode.LOOKUP, 1, "new").error()).isZero();
+    }
+  }
+
+  @Test
+  void aTakeoverKnowsWhetherDirectHandlesCanBeMapped() {
+    boot(LINUX_6_19);
+    Init successor = new Init(CACHING);
+
+    successor.wasDone(LINUX_6_19, operations.offer().flags());
+    assertThat(successor.agreed(InitFlags.DIRECT_IO_ALLOW_MMAP)).isTrue();
+
+    successor.wasDone(LINUX_6_19, InitFlags.DIRECT_IO_ALLOW_MMAP);
+    assertThat(successor.agreed(InitFlags.DIRECT_IO_ALLOW_MMAP)).isFalse();
+  }
+}
