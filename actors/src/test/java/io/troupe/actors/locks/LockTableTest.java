@@ -216,12 +216,16 @@ class LockTableTest {
   }
 
   @Test
-  void whatSomebodyElseGotOfALockCountsNoMore() {
+  void aReportedLockOutlastsAnOverlappingOne() {
     assertThat(table.set(1, lock(1, true, 3, 5))).isEqualTo(Answer.GRANTED);
 
     table.replace(1, 7, List.of(lock(2, true, 0, 9).of(7)));
 
-    assertThat(table.conflict(1, lock(3, true, 4, 4))).map(Lock::owner).contains(name(1));
+    assertThat(table.conflict(1, lock(2, true, 4, 4).of(7))).map(Lock::owner).contains(name(1));
+
+    table.replace(1, 0, List.of());
+
+    assertThat(table.conflict(1, lock(3, true, 4, 4))).map(Lock::owner).contains(name(2).of(7));
     assertThat(table.conflict(1, lock(3, true, 0, 0))).map(Lock::owner).contains(name(2).of(7));
     assertThat(table.conflict(1, lock(3, true, 6, 9))).isPresent();
   }

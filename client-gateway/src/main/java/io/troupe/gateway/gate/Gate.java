@@ -25,7 +25,7 @@ public final class Gate implements DirectRequests.Guests {
     this.system = system;
     this.entities = entities;
     this.signer = signer;
-    this.sessions = new GuestSessions(system);
+    this.sessions = new GuestSessions(system, System::nanoTime);
   }
 
   /** One that ends with the system. */

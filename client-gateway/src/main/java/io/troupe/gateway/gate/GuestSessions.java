@@ -1,5 +1,6 @@
 package io.troupe.gateway.gate;
 
+import java.util.function.LongSupplier;
 import io.troupe.actors.security.Bearer;
 import io.troupe.actors.serialization.SerializationException;
 import io.troupe.actors.session.SessionEvent;
@@ -76,7 +77,7 @@ final class GuestSessions {
   private record Ended(String bearer, ActorRef<?> actor) {}
 
   private final ActorSystem<?> system;
-  private final TickClock clock = new TickClock(TICK, System::nanoTime);
+  private final TickClock clock;
   private final Map<String, StandIn> living = new HashMap<>();
   private final Map<String, Integer> counts = new HashMap<>();
 
@@ -86,8 +87,9 @@ final class GuestSessions {
   /** Numbers the actors that replace others, whose names may not be free yet. */
   private long replacements;
 
-  GuestSessions(ActorSystem<?> system) {
+  GuestSessions(ActorSystem<?> system, LongSupplier nanoClock) {
     this.system = system;
+    this.clock = new TickClock(TICK, nanoClock);
   }
 
   /** The actor for what a guest names in a request. */

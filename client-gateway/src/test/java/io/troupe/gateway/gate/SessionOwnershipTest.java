@@ -1,5 +1,6 @@
 package io.troupe.gateway.gate;
 
+import java.util.concurrent.atomic.AtomicLong;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -78,11 +79,13 @@ final class SessionOwnershipTest {
 
   @Test
   void theActorOfASilentClientStillBelongsToItsKey() {
-    GuestSessions sessions = new GuestSessions(KIT.system());
+    AtomicLong nanos = new AtomicLong();
+    GuestSessions sessions = new GuestSessions(KIT.system(), nanos::get);
     Bearer alice = key("alice");
     String address = "/system/session-" + ID;
     ActorRef<?> actor = sessions.at(address, alice, news -> {});
     for (int i = 0; i < 60; i++) {
+      nanos.addAndGet(GuestSessions.TICK.toNanos());
       sessions.tick();
     }
 

@@ -54,7 +54,8 @@ final class SameServiceTest {
           2,
           Optional.of("its disk fails"),
           2,
-          2);
+          2,
+          Optional.of("its index is damaged"));
 
   @Test
   void allButLoadCounts() throws Exception {
