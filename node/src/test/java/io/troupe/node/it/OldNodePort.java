@@ -56,5 +56,6 @@ final class OldNodePort implements AutoCloseable {
   public void close() throws IOException {
     server.close();
     threads.shutdownNow();
+    threads.close(); // the port stays bound until the thread in accept has returned
   }
 }
