@@ -10,6 +10,8 @@ final class HelpExamples {
       troupe up --mount /mnt/home
       troupe node --roles dir,mrc,osd --data /data/troupe --host head
       troupe node --join @token --data /data/troupe
+      troupe node replace node3:2551 node4:2551
+      troupe recover --data /data/troupe node1:2551 node2:2551
       troupe mkvol home --replicas 3 --node head
       troupe lsvol --node head
       troupe chvol home --audit on
