@@ -20,6 +20,7 @@ import io.troupe.mrc.namespace.Table;
 import io.troupe.osd.set.SetRanges;
 import io.troupe.sharding.directory.DirectoryGroup;
 import io.troupe.sharding.directory.DirectoryStore;
+import io.troupe.sharding.group.Doubtful;
 import io.troupe.sharding.group.GroupIds;
 import io.troupe.sharding.group.RecoveryVerdict;
 import io.troupe.sharding.group.StoppedMember;
@@ -95,9 +96,9 @@ public final class Survivor implements AutoCloseable {
     return DirectoryStore.catalog(system);
   }
 
-  /** Whether a repair of the store has dropped records of replicated logs. */
+  /** Whether a repair of the store has dropped records of replicated logs or state. */
   public boolean wasRepaired() {
-    return !store().losses("group.").isEmpty();
+    return Doubtful.wasRepaired(store());
   }
 
   /**

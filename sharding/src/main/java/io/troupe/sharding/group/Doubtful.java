@@ -3,14 +3,18 @@ package io.troupe.sharding.group;
 import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.id.PartitionId;
+import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.group.GroupId;
+import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.group.GroupStart;
 import io.troupe.lsm.group.GroupStore;
 import io.troupe.lsm.pekko.LsmStores;
 import io.troupe.lsm.tool.Loss;
+import io.troupe.sharding.directory.DirectoryGroup;
 import io.troupe.sharding.directory.DirectoryReplicas;
 import java.io.IOException;
+import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
@@ -25,7 +29,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Groups whose member here may have forgotten what it promised and acknowledged, since a repair of
- * the store gave up a part of their logs, or of a replica set's index. It must not vote as if
+ * the store gave up a part of their logs, or of their replicated state. It must not vote as if
  * nothing had happened: it goes, and the node joins as another member, as soon as the others are
  * known to serve without it. What it has stays until then, as it may be needed.
  *
@@ -45,6 +49,7 @@ public final class Doubtful implements Extension {
   private static final Logger LOG = LoggerFactory.getLogger(Doubtful.class);
 
   private static final String INDICES = "group.";
+  private static final String NAMESPACE = "mrc.";
   private static final String ROLES = "pekko.cluster.roles";
   private static final String TRUST = "troupe.node.trust-repaired";
 
@@ -52,8 +57,8 @@ public final class Doubtful implements Extension {
   private final Executor blocking;
   private final List<Loss> losses;
 
-  /** With such a gap in its index, a member would serve holes and free referenced blocks. */
-  private final List<Loss> lossesOfSets;
+  /** With such a gap, a member would miss files or volumes, and free referenced blocks. */
+  private final List<Loss> lossesOfState;
 
   private final Set<GroupId> groups = new HashSet<>();
   private final Set<Kind> incomplete = EnumSet.noneOf(Kind.class);
@@ -62,7 +67,7 @@ public final class Doubtful implements Extension {
     this.blocking = system.dispatchers().lookup(DispatcherSelector.blocking());
     this.store = LsmStores.get(system).store();
     this.losses = store.losses(INDICES);
-    this.lossesOfSets = store.losses(OsdSet.INDICES).stream().filter(l -> l.index() >= 0).toList();
+    this.lossesOfState = lossesOfState(store);
     if (!isAnythingLost()) {
       return;
     }
@@ -78,9 +83,9 @@ public final class Doubtful implements Extension {
     }
     GroupStore all = GroupStore.of(store);
     GroupStart.names(all).entrySet().stream()
-        .filter(group -> !losses.isEmpty() || hasLostRecords(group.getValue()))
+        .filter(group -> !losses.isEmpty() || mayHaveLostState(group.getValue()))
         .forEach(group -> groups.add(group.getKey()));
-    if (!losses.isEmpty() && GroupStart.exists(all, GroupIds.DIRECTORY)) {
+    if (isDamaged(DirectoryGroup.RANGES) && GroupStart.exists(all, GroupIds.DIRECTORY)) {
       groups.add(GroupIds.DIRECTORY);
     }
     if (system.settings().config().getBoolean(TRUST)) {
@@ -98,9 +103,55 @@ public final class Doubtful implements Extension {
     resolveIfNone();
   }
 
-  private boolean hasLostRecords(String group) {
-    int set = group.indexOf('/') > 0 ? OsdSet.ofLog(PartitionId.of(group)) : 0;
-    return lossesOfSets.stream().anyMatch(l -> l.indexName().startsWith(OsdSet.indices(set)));
+  /** Whether a repair has dropped records of logs or state that groups may own. */
+  public static boolean wasRepaired(Store store) {
+    return !store.losses(INDICES).isEmpty() || !lossesOfState(store).isEmpty();
+  }
+
+  /** A loss in an unknown index has no index name, and counts as a loss in the logs. */
+  private static List<Loss> lossesOfState(Store store) {
+    return store.losses("").stream()
+        .filter(l -> l.indexName().startsWith(OsdSet.INDICES) || isMetadata(l.indexName()))
+        .toList();
+  }
+
+  /** The entities of a partition persist in the same indices as the DIR. */
+  private static boolean isMetadata(String index) {
+    return index.startsWith(NAMESPACE)
+        || DirectoryGroup.RANGES.ranges().stream().anyMatch(owned -> owned.index().equals(index));
+  }
+
+  /** Judges a partition or set by index only; {@link #settleIfIntact} compares the keys. */
+  private boolean mayHaveLostState(String group) {
+    if (group.indexOf('/') <= 0) {
+      return false;
+    }
+    int set = OsdSet.ofLog(PartitionId.of(group));
+    return lossesOfState.stream()
+        .map(Loss::indexName)
+        .anyMatch(index -> set == 0 ? isMetadata(index) : index.startsWith(OsdSet.indices(set)));
+  }
+
+  private boolean isDamaged(GroupRanges ranges) {
+    return !losses.isEmpty() || ranges.ranges().stream().anyMatch(this::hasLostKeys);
+  }
+
+  private boolean hasLostKeys(GroupRanges.Owned owned) {
+    return lossesOfState.stream()
+        .anyMatch(loss -> loss.indexName().equals(owned.index()) && overlaps(loss, owned.range()));
+  }
+
+  private static boolean overlaps(Loss loss, KeyRange range) {
+    byte[] first = loss.from().orElse(range.from());
+    return range.to().map(end -> Arrays.compareUnsigned(first, end) < 0).orElse(true)
+        && loss.through().map(last -> Arrays.compareUnsigned(range.from(), last) <= 0).orElse(true);
+  }
+
+  /** Keeps the vote of a member that only shares a damaged index with other groups. */
+  void settleIfIntact(GroupId group, GroupRanges ranges) {
+    if (!isDamaged(ranges)) {
+      settled(group);
+    }
   }
 
   /** Of this ActorSystem's store; the first call may wait for the disk. */
@@ -113,7 +164,7 @@ public final class Doubtful implements Extension {
    * joined anew when the node ended, for example.
    */
   public boolean isAnythingLost() {
-    return !losses.isEmpty() || !lossesOfSets.isEmpty();
+    return !losses.isEmpty() || !lossesOfState.isEmpty();
   }
 
   public synchronized boolean contains(GroupId group) {
@@ -143,7 +194,7 @@ public final class Doubtful implements Extension {
   private void resolve() {
     try {
       store.resolveLosses(INDICES, losses);
-      store.resolveLosses(OsdSet.INDICES, lossesOfSets);
+      store.resolveLosses("", lossesOfState);
     } catch (IOException e) {
       LOG.warn("event=losses-not-resolved detail=\"the next start joins groups anew\"", e);
     }

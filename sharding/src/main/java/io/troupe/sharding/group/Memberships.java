@@ -163,6 +163,7 @@ public final class Memberships {
     this.lease = lease;
     this.doubtful = Doubtful.get(context.getSystem());
     for (PartitionId p : content.known()) {
+      doubtful.settleIfIntact(GroupIds.of(p), content.ranges(p));
       boolean doubts = doubtful.contains(GroupIds.of(p));
       stages.put(p, doubts ? MembershipStep.Stage.DOUBTFUL : MembershipStep.Stage.LEFT);
     }

@@ -1,15 +1,20 @@
 package io.troupe.sharding.group;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.id.PartitionId;
+import io.troupe.actors.id.VolumeId;
 import io.troupe.lsm.Durability;
 import io.troupe.lsm.Index;
+import io.troupe.lsm.KeyRange;
 import io.troupe.lsm.Store;
 import io.troupe.lsm.StoreOptions;
 import io.troupe.lsm.WriteBatch;
 import io.troupe.lsm.group.GroupId;
+import io.troupe.lsm.group.GroupRanges;
 import io.troupe.lsm.group.GroupStart;
 import io.troupe.lsm.group.GroupStore;
 import io.troupe.lsm.pekko.LsmPluginConfig;
@@ -18,6 +23,7 @@ import io.troupe.lsm.replicated.MemberId;
 import io.troupe.lsm.replicated.Membership;
 import io.troupe.lsm.table.TableFormat;
 import io.troupe.lsm.tool.Repair;
+import io.troupe.sharding.directory.DirectoryStore;
 import io.troupe.testkit.Eventually;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -26,6 +32,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
+import java.util.stream.Stream;
 import org.apache.pekko.actor.testkit.typed.javadsl.ActorTestKit;
 import org.apache.pekko.actor.typed.ActorSystem;
 import org.junit.jupiter.api.BeforeEach;
@@ -89,7 +97,7 @@ final class DoubtfulTest {
   @Test
   void aMemberRejoinsTheSetWhoseIndexHasLostRecords() throws Exception {
     start(List.of("gateway"), (system, doubtful) -> isResolved(system));
-    loseIndexOfSet(10, List.of(1, 10));
+    lose(OsdSet.indices(10) + "osd.object", new byte[1], List.of(OsdSet.log(1), OsdSet.log(10)));
     GroupId damaged = GroupIds.of(OsdSet.log(10));
 
     start(
@@ -109,21 +117,56 @@ final class DoubtfulTest {
     start(List.of("osd"), (system, doubtful) -> assertThat(doubtful.contains(damaged)).isFalse());
   }
 
-  private void loseIndexOfSet(int damaged, List<Integer> sets) throws IOException {
+  @Test
+  void aMemberRejoinsOnlyThePartitionWhoseKeysAreLost() throws Exception {
+    start(List.of("gateway"), (system, doubtful) -> isResolved(system));
+    VolumeId volume = new VolumeId(UUID.randomUUID());
+    List<PartitionId> all = Stream.of(0, 1, 2).map(n -> new PartitionId(volume, n)).toList();
+    lose("mrc.inode", new byte[] {1, 7}, all);
+
+    start(
+        List.of("mrc"),
+        (system, doubtful) -> {
+          for (PartitionId partition : all) {
+            KeyRange keys = KeyRange.prefix(new byte[] {(byte) partition.number()});
+            var ranges = new GroupRanges(List.of(new GroupRanges.Owned("mrc.inode", keys)));
+            doubtful.settleIfIntact(GroupIds.of(partition), ranges);
+          }
+          assertThat(all.stream().filter(p -> doubtful.contains(GroupIds.of(p))).toList())
+              .containsExactly(all.get(1));
+          assertThat(doubtful.contains(GroupIds.DIRECTORY)).isFalse();
+
+          doubtful.settled(GroupIds.of(all.get(1)));
+          doubtful.complete(Doubtful.Kind.PARTITIONS);
+          Store store = LsmStores.get(system).store();
+          Eventually.holds("losses to be resolved", LIMIT, () -> !Doubtful.wasRepaired(store));
+        });
+  }
+
+  @Test
+  void aMemberRejoinsTheDirWhoseCatalogIsLost() throws Exception {
+    start(List.of("gateway"), (system, doubtful) -> isResolved(system));
+    lose("state", DirectoryStore.KEY.getBytes(UTF_8), List.of());
+
+    start(
+        List.of("dir", "dir.of.3"),
+        (system, doubtful) -> assertThat(doubtful.contains(GroupIds.DIRECTORY)).isTrue());
+  }
+
+  /** Loses one key of a store that has members of the DIR and of the given groups. */
+  private void lose(String index, byte[] key, List<PartitionId> logs) throws IOException {
     Path directory = dir.resolve("lsm");
     long table;
     try (Store store = Store.open(directory, StoreOptions.small())) {
-      for (int set : sets) {
-        GroupStart.adopt(
-            GroupStore.of(store),
-            GroupIds.of(OsdSet.log(set)),
-            OsdSet.log(set).toString(),
-            new Membership(1, Set.of(new MemberId("a"))));
+      Membership members = new Membership(1, Set.of(new MemberId("a")));
+      GroupStart.adopt(GroupStore.of(store), GroupIds.DIRECTORY, "directory", members);
+      for (PartitionId log : logs) {
+        GroupStart.adopt(GroupStore.of(store), GroupIds.of(log), log.toString(), members);
       }
-      Index objects = store.index(OsdSet.indices(damaged) + "osd.object");
-      store.commitAndWait(new WriteBatch().put(objects, new byte[1], new byte[1]), Durability.SYNC);
+      Index damaged = store.index(index);
+      store.commitAndWait(new WriteBatch().put(damaged, key, new byte[1]), Durability.SYNC);
       store.checkpoint(dir.resolve("flushed"));
-      table = store.verifyTable(List.of(objects), Long.MAX_VALUE).orElseThrow();
+      table = store.verifyTable(List.of(damaged), Long.MAX_VALUE).orElseThrow();
     }
     Files.delete(directory.resolve(TableFormat.fileName(table)));
     assertThat(Repair.run(directory, false, Map.of()).losses()).hasSize(1);
