@@ -24,10 +24,13 @@ public final class KernelSizes {
 
   private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
-  /** Guarded by its own monitor, except {@code handles}, which the map guards. */
+  /** Guarded by its own monitor, except {@code references}, which the map guards. */
   private static final class OpenFile {
     final SizeBound bound = new SizeBound();
-    int handles;
+
+    /** Handles and pending raises. A truncate after the last close still has to cancel a raise. */
+    int references;
+
     CompletableFuture<Void> lastRaise = DONE;
 
     /** At most one raise runs and one is queued. */
@@ -53,7 +56,7 @@ public final class KernelSizes {
         inode,
         (i, present) -> {
           OpenFile file = present == null ? new OpenFile() : present;
-          if (file.handles++ == 0) {
+          if (file.references++ == 0) {
             cached.ifPresent(file.bound::reset);
           }
           return file;
@@ -61,7 +64,7 @@ public final class KernelSizes {
   }
 
   public void released(long inode) {
-    files.computeIfPresent(inode, (i, file) -> --file.handles == 0 ? null : file);
+    files.computeIfPresent(inode, (i, file) -> --file.references == 0 ? null : file);
   }
 
   /** See {@link SizeBound#written}. */
@@ -126,12 +129,30 @@ public final class KernelSizes {
         return Optional.empty();
       }
       if (!file.isRaiseQueued) {
+        if (!retain(a.inode(), file)) {
+          return Optional.empty();
+        }
         file.isRaiseQueued = true;
         file.lastRaise =
             file.lastRaise.exceptionally(failure -> null).thenCompose(none -> run(a.inode(), file));
+        var unused = file.lastRaise.whenComplete((none, failure) -> released(a.inode()));
       }
       return Optional.of(bounded(file.lastRaise));
     }
+  }
+
+  /** Adds a reference, unless the last one has been released meanwhile. */
+  private boolean retain(long inode, OpenFile file) {
+    OpenFile current =
+        files.computeIfPresent(
+            inode,
+            (i, present) -> {
+              if (present.equals(file)) {
+                present.references++;
+              }
+              return present;
+            });
+    return file.equals(current);
   }
 
   private CompletionStage<Void> run(long inode, OpenFile file) {
