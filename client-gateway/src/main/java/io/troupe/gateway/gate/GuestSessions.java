@@ -1,6 +1,5 @@
 package io.troupe.gateway.gate;
 
-import java.util.function.LongSupplier;
 import io.troupe.actors.security.Bearer;
 import io.troupe.actors.serialization.SerializationException;
 import io.troupe.actors.session.SessionEvent;
@@ -15,6 +14,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.apache.pekko.actor.InvalidActorNameException;

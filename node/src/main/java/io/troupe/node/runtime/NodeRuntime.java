@@ -48,7 +48,6 @@ import io.troupe.sharding.Hosting;
 import io.troupe.sharding.Registry;
 import io.troupe.sharding.directory.DirectoryStore;
 import io.troupe.sharding.group.Groups;
-import io.troupe.sharding.joining.FencedNodes;
 import io.troupe.sharding.link.NodePort;
 import io.troupe.sharding.link.RequestServer;
 import io.troupe.sharding.security.Signer;
@@ -137,16 +136,9 @@ public final class NodeRuntime implements AutoCloseable {
     this.requests = requests;
     this.client = client;
     this.copier = copier;
-    FencedNodes fenced = FencedNodes.get(system);
     system
         .getWhenTerminated()
-        .thenRun(
-            () ->
-                ended.complete(
-                    Optional.of(
-                        fenced.contains(data.node())
-                            ? FencedNodes.refusal(data.node())
-                            : Startup.TAKEN_OUT)));
+        .thenRun(() -> ended.complete(Optional.of(Startup.whyEvicted(system, data.node()))));
   }
 
   /**
@@ -294,7 +286,7 @@ public final class NodeRuntime implements AutoCloseable {
     boolean keepsDirectory = directory.isReplicated() && options.roles().contains(Role.DIR);
     if (keepsDirectory) {
       // Without a limit: a cluster that begins waits for people to start the other nodes.
-      Startup.await(system, directory.takePart(all, groups));
+      Startup.await(system, data.node(), directory.takePart(all, groups));
     }
     mrc.ifPresent(m -> m.started(all, groups));
     osd.ifPresent(o -> o.started(all, groups, StreamSettings.of(system)));

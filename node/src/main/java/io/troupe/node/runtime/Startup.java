@@ -2,6 +2,7 @@ package io.troupe.node.runtime;
 
 import io.troupe.actors.id.NodeId;
 import io.troupe.sharding.Registry;
+import io.troupe.sharding.joining.FencedNodes;
 import io.troupe.sharding.joining.Waiting;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -21,13 +22,19 @@ final class Startup {
 
   private Startup() {}
 
-  private static void requireMember(ActorSystem<?> system) {
+  /** Why the node's ActorSystem has terminated by itself, and what to do. */
+  static String whyEvicted(ActorSystem<?> system, NodeId node) {
+    return FencedNodes.get(system).contains(node) ? FencedNodes.refusal(node) : TAKEN_OUT;
+  }
+
+  private static void requireMember(ActorSystem<?> system, NodeId node) {
     if (system.getWhenTerminated().toCompletableFuture().isDone()) {
-      throw new IllegalStateException(TAKEN_OUT);
+      throw new IllegalStateException(whyEvicted(system, node));
     }
   }
 
-  static void await(ActorSystem<?> system, CompletionStage<?> stage) throws InterruptedException {
+  static void await(ActorSystem<?> system, NodeId node, CompletionStage<?> stage)
+      throws InterruptedException {
     try {
       CompletableFuture.anyOf(
               stage.toCompletableFuture(), system.getWhenTerminated().toCompletableFuture())
@@ -35,7 +42,7 @@ final class Startup {
     } catch (ExecutionException e) {
       throw e.getCause() instanceof RuntimeException r ? r : new IllegalStateException(e);
     }
-    requireMember(system);
+    requireMember(system, node);
   }
 
   static void awaitRegistered(
@@ -47,7 +54,7 @@ final class Startup {
         "a quorum of the DIR's members; if most are permanently lost, see troupe recover --help");
     long end = System.nanoTime() + limit.toNanos();
     while (System.nanoTime() < end) {
-      requireMember(system);
+      requireMember(system, node);
       boolean known =
           registry
               .view()

@@ -50,10 +50,7 @@ final class LostMajorityTest {
   @Test
   void theLastReplicaContinuesAndTheLostNodesStayOut() throws Exception {
     while (ports.size() < 3) {
-      int port = FreePort.find();
-      if (!ports.contains(port)) {
-        ports.add(port);
-      }
+      ports.add(FreePort.find());
     }
     List<CompletableFuture<TroupeProcess>> founders =
         List.of(node(OWN_PROCESS, 0), node(OWN_PROCESS, 1, 0), node(OWN_PROCESS, 2, 0));

@@ -28,7 +28,7 @@ final class StartupTest {
 
     assertThatThrownBy(() -> Startup.awaitRegistered(system, NODE, false, Duration.ofDays(1)))
         .hasMessage(Startup.TAKEN_OUT);
-    assertThatThrownBy(() -> Startup.await(system, new CompletableFuture<>()))
+    assertThatThrownBy(() -> Startup.await(system, NODE, new CompletableFuture<>()))
         .hasMessage(Startup.TAKEN_OUT);
   }
 }

@@ -87,7 +87,9 @@ final class DowningActor {
     if (fenced.nodes().isEmpty()) {
       return;
     }
-    for (Member m : cluster.state().getMembers()) {
+    // A fenced peer that this node evicted would stop before it has stored the list, and restart.
+    boolean onlySelf = Members.nodeOf(cluster.selfMember()).filter(fenced::contains).isPresent();
+    for (Member m : onlySelf ? List.of(cluster.selfMember()) : cluster.state().getMembers()) {
       if (!m.status().equals(MemberStatus.down())
           && Members.nodeOf(m).filter(fenced::contains).isPresent()) {
         context.getLog().warn("member={} event=taken-out reason=fenced", m.address().hostPort());
