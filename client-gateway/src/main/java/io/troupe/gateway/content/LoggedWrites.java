@@ -6,7 +6,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** The entries that one open file has in the {@link UnsyncedLog}. Thread-safe; no I/O. */
+/**
+ * The unjournaled writes and unreported losses of one open file. The {@link UnsyncedLog} only
+ * persists them, so no answer may depend on whether it has stored an entry. Thread-safe; no I/O.
+ */
 final class LoggedWrites {
   /** One entry stands for all writes that an incarnation of an OSD has acknowledged. */
   private static final class Group {
@@ -77,9 +80,16 @@ final class LoggedWrites {
     }
   }
 
-  /** Whether the log has a loss for which no program has received an error. */
+  /** Whether there is a loss for which no program has received an error. */
   synchronized boolean hasUnreportedLoss() {
-    return lossId != UnsyncedLog.NO_ENTRY && lastReportedLoss < lastLoss;
+    return lastReportedLoss < lastLoss;
+  }
+
+  /** Returns {@link #hasUnreportedLoss}, and counts the loss as reported. */
+  synchronized boolean takeUnreportedLoss() {
+    boolean isUnreported = hasUnreportedLoss();
+    reported(lastLoss, false);
+    return isUnreported;
   }
 
   /** Removes all entries. */

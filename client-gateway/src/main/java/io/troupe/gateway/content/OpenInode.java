@@ -1,6 +1,7 @@
 package io.troupe.gateway.content;
 
 import io.troupe.actors.errors.Done;
+import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.FileTime;
 import io.troupe.actors.id.FileId;
@@ -207,12 +208,16 @@ public final class OpenInode {
     content.kept().makeRoom(now, memory.isHalfFull(), memory.patience(), content.logged());
   }
 
+  /** Counts the unflushed writes as lost, because no later fsync could verify or replay them. */
+  public void abandonUnflushed() {
+    content.lossTold();
+  }
+
   /** Nobody has it open any more, nor flushes it. */
   public void forget() {
     content.kept().close();
     bypassJournal();
-    if (sender.flatMap(WriteSender::takeError).isPresent()
-        || content.logged().hasUnreportedLoss()) {
+    if (sender.flatMap(WriteSender::takeError).isPresent() || hasUnreportedLoss()) {
       leftovers.addLoss(file);
     }
     content.logged().clear();
@@ -226,7 +231,23 @@ public final class OpenInode {
   /** As in Linux, a new handle gets the error for a loss that no program has seen yet. */
   public int lossesKnownAtOpen() {
     int losses = losses();
-    return content.logged().hasUnreportedLoss() ? losses - 1 : losses;
+    return hasUnreportedLoss() ? losses - 1 : losses;
+  }
+
+  /** Whether writes are lost, and no program has received an error for them. */
+  public boolean hasUnreportedLoss() {
+    return content.logged().hasUnreportedLoss();
+  }
+
+  /**
+   * The error for a loss that no program has seen yet; otherwise the given result. Handles that are
+   * open now still get their own error, but later handles do not.
+   */
+  public Result<Done> withUnreportedLoss(Result<Done> result) {
+    return withWriteError(
+        content.logged().takeUnreportedLoss()
+            ? Result.failed(Errno.EIO, "an OSD has lost writes to file " + file)
+            : result);
   }
 
   /** A program has received an error for so many {@link #losses}. */

@@ -232,7 +232,9 @@ record ContentCalls(
    * @param orOpen not only what closes have left behind
    */
   boolean mayHaveUnsynced(boolean orOpen) {
-    return flush.hasLeft() || (orOpen && files.all().stream().anyMatch(open -> !open.isClean()));
+    // In this order, because a loss moves from a flush to its file, and from there to the volume.
+    return files.all().stream().anyMatch(o -> (orOpen && !o.isClean()) || o.hasUnreportedLoss())
+        || flush.hasLeft();
   }
 
   /**
@@ -255,7 +257,7 @@ record ContentCalls(
                             closed instanceof Result.Ok<Done>
                                 ? flush.confirm(file)
                                 : CompletableFuture.completedFuture(closed));
-    return synced.thenApply(open::withWriteError);
+    return synced.thenApply(open::withUnreportedLoss);
   }
 
   /** Of all that this client has written. */

@@ -133,7 +133,7 @@ final class LockFence {
     }
     OpenInode open = files.ofInode(inode);
     if (open != null) {
-      var unused = open.withWriteError(failure(inode)); // reported here, and not to the next opener
+      var unused = open.withUnreportedLoss(failure(inode)); // reported here, not to a later open
     }
     return CompletableFuture.completedFuture(failure(inode));
   }

@@ -263,6 +263,7 @@ public final class Handles {
     }
     if (!clean && !deleted) {
       givenUp(o, flushed instanceof Result.Failed<?> f ? f.detail() : "");
+      o.abandonUnflushed();
     }
     unflushed.decrementAndGet();
     departures.left(o.file().inode(), o.content()::overlay);

@@ -85,6 +85,22 @@ final class VolumeFileSystemTest {
   }
 
   @Test
+  void writesThatWereGivenUpFailTheNextFsync() {
+    long handle = open();
+    write(handle, 0, 5000);
+    cluster.osds.get(0).broken = true;
+    assertFails(of(fs.release(handle)), Errno.EIO);
+    sim.pass(Handles.KEPT_UNFLUSHED.plusSeconds(1));
+    tick();
+    cluster.osds.get(0).broken = false;
+
+    long later = open();
+
+    assertFails(of(fs.fsync(later)), Errno.EIO);
+    of(fs.fsync(later)).orThrow();
+  }
+
+  @Test
   void whatARefusedReleaseLeavesBehindIsFlushedLater() {
     long handle = open();
     write(handle, 0, 5000);

@@ -134,7 +134,9 @@ final class SimMount implements OuterCache {
       if (kind == Kind.DEFERRING && cluster.scenario.defersAtOnce()) {
         succession().backlogs().begin(shelf, 0);
       }
-      succession().logUnsyncedIn(unsynced, List.copyOf(handles.values()));
+      if (kind != Kind.CLOSE_TO_OPEN) { // a Java client has no successor
+        succession().logUnsyncedIn(unsynced, List.copyOf(handles.values()));
+      }
       succession().onRollback(SimMount.this::rollBack);
       ports.after(REPORT_INTERVAL, this::report);
     }
