@@ -115,8 +115,7 @@ public final class TroupeAdmin implements AutoCloseable {
   /** See {@link TroupeClient#changeDurability(String, MetadataDurability)}. */
   public CompletionStage<Done> changeDurability(String volume, MetadataDurability durability) {
     CompletionStage<Result<Done>> changed =
-        cluster
-            .refresh()
+        freshView()
             .thenCompose(
                 view ->
                     view.protocol() < Protocol.DURABILITY // nobody would answer
@@ -132,8 +131,7 @@ public final class TroupeAdmin implements AutoCloseable {
   /** See {@link TroupeClient#changeAudit(String, boolean)}. */
   public CompletionStage<Done> changeAudit(String volume, boolean isOn) {
     return unwrap(
-        cluster
-            .refresh()
+        freshView()
             .thenCompose(view -> Features.change(cluster, volume, VolumeFeature.AUDIT, isOn)));
   }
 
@@ -190,12 +188,16 @@ public final class TroupeAdmin implements AutoCloseable {
 
   /** See {@link TroupeClient#volumes()}. */
   public CompletionStage<List<VolumeRecord>> volumes() {
-    return cluster.refresh().thenApplyAsync(DirectoryView::volumes);
+    return freshView().thenApplyAsync(DirectoryView::volumes);
   }
 
   /** See {@link TroupeClient#status()}. */
   public CompletionStage<DirectoryView> status() {
-    return cluster.refresh().thenApplyAsync(view -> view);
+    return freshView().thenApplyAsync(view -> view);
+  }
+
+  CompletionStage<DirectoryView> freshView() {
+    return ViewRefresh.of(cluster::refresh, Timer.ofCommonPool(clock));
   }
 
   @Override

@@ -396,8 +396,8 @@ public final class TroupeClient implements AutoCloseable {
    */
   public CompletionStage<Done> removeEmptyVolume(String name) {
     CompletionStage<Result<Done>> retired =
-        cluster
-            .refresh()
+        admin
+            .freshView()
             .thenCompose(
                 view ->
                     view.volume(name)
@@ -493,8 +493,8 @@ public final class TroupeClient implements AutoCloseable {
 
   /** The same, and says how new what is read has to be. */
   public CompletionStage<VolumeFileSystem> openFileSystem(String name, Consistency consistency) {
-    return cluster
-        .refresh()
+    return admin
+        .freshView()
         .thenComposeAsync(
             view ->
                 view.volume(name)
