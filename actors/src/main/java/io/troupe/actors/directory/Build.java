@@ -8,7 +8,7 @@ import java.util.Objects;
  *
  * @param version of Troupe, for people
  * @param protocol the newest {@link Protocol} that it speaks
- * @param started when its process began
+ * @param started when the node started; the DIR recognizes a restart by it
  */
 public record Build(String version, int protocol, Instant started) {
   private static final Build THIS =
@@ -20,5 +20,10 @@ public record Build(String version, int protocol, Instant started) {
 
   public static Build ofThisProcess() {
     return THIS;
+  }
+
+  /** For a node of this process, which can restart while the process keeps running. */
+  public static Build ofNodeStartedAt(Instant started) {
+    return new Build(THIS.version, THIS.protocol, started);
   }
 }

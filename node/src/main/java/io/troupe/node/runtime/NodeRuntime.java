@@ -56,6 +56,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -400,7 +401,7 @@ public final class NodeRuntime implements AutoCloseable {
           endpoint,
           capacity,
           free,
-          Optional.of(Build.ofThisProcess()),
+          Optional.of(Build.ofNodeStartedAt(Instant.ofEpochMilli(system.startTime()))),
           options.config().getString("troupe.node.zone"),
           osd.flatMap(OsdRole::onlyHere),
           osd.flatMap(OsdRole::filesOnlyHere),
