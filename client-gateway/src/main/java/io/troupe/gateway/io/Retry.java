@@ -16,7 +16,7 @@ import java.util.function.UnaryOperator;
 
 /**
  * How long and how often what may succeed later is tried again: at intervals that double, as long
- * as the limits allow. Time in which this process stands still does not count.
+ * as the limits allow. Time in which this process is suspended does not count.
  *
  * @param limit for somebody who is not there
  * @param longest in all, for somebody who is there and does not get on: behind a slow disk, say,

@@ -82,7 +82,7 @@ public final class ClientLocks {
   }
 
   private void granted(Waiter w) {
-    due.add(() -> w.answer().complete(Result.ok(w.anew())));
+    due.add(() -> w.answer().complete(Result.ok(w.mayHaveChanged())));
   }
 
   /** Runs under the lock of this, then gives the answers that follow from it. */
@@ -152,7 +152,8 @@ public final class ClientLocks {
             return; // it was taken back
           }
           switch (claimed) {
-            case Result.Ok<Boolean>(Boolean anew) -> set(w.afterClaim(anew || w.anew()));
+            case Result.Ok<Boolean>(Boolean changed) ->
+                set(w.afterClaim(changed || w.mayHaveChanged()));
             case Result.Failed<Boolean> f
                 when f.errno() == Errno.ENOLCK && port.mayShare(w.inode()) -> {
               shareIfOpen(w.inode());
@@ -404,7 +405,7 @@ public final class ClientLocks {
     boolean isHeld =
         outcome.failure().equals(Optional.of(Errno.EAGAIN)) && w.lock().owner().flock();
     boolean isDeadlock = outcome.failure().equals(Optional.of(Errno.EDEADLK));
-    if ((isHeld || isDeadlock) && !w.anew()) {
+    if ((isHeld || isDeadlock) && !w.mayHaveChanged()) {
       // As above: who has just closed the file, or got a signal and waits no more, may be on the
       // way to tell so.
       Waiter again = w.afterClaim(true);

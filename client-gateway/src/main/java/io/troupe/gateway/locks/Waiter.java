@@ -8,14 +8,14 @@ import java.util.concurrent.CompletableFuture;
  * A pending request for a lock or an unlock.
  *
  * @param request by which it can be taken back
- * @param anew the file may have changed before
+ * @param mayHaveChanged the file may have changed before
  */
 record Waiter(
     long inode,
     Lock lock,
     boolean waits,
     long request,
-    boolean anew,
+    boolean mayHaveChanged,
     long since,
     CompletableFuture<Result<Boolean>> answer) {
   Waiter afterClaim(boolean isAnew) {

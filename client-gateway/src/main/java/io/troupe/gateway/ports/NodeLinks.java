@@ -325,7 +325,7 @@ public final class NodeLinks {
     private void expire() {
       long leftNanos = limit.toNanos() - (clock.nanos() - begunNanos);
       if (leftNanos > 0 && !closed && !result.isDone()) {
-        // This process stood still, and the answer may be waiting in the socket.
+        // This process was suspended, and the answer may be waiting in the socket.
         cancelTimer = context.schedule(Duration.ofNanos(leftNanos), this::expire);
         return;
       }

@@ -246,7 +246,7 @@ public final class SetMonitor implements SetMember.Tenure {
       } catch (IOException e) {
         LOG.debug("member={} event=not-checked cause=\"{}\"", m.node(), e.getMessage());
       }
-      all = all.plus(new CheckedCopy(one.mended(), Math.max(0, one.unchecked() - lost)));
+      all = all.plus(new CheckedCopy(one.repaired(), Math.max(0, one.unchecked() - lost)));
     }
     return all;
   }

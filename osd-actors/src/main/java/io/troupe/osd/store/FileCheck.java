@@ -49,7 +49,7 @@ record FileCheck(ObjectStore store, FileId file) {
           next,
           true,
           found.bytes(),
-          found.mended() + others.mended(),
+          found.repaired() + others.repaired(),
           found.damaged().size(),
           others.unchecked());
     } catch (IOException | StoreException e) {

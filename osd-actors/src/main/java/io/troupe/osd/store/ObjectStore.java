@@ -283,11 +283,11 @@ public final class ObjectStore implements AutoCloseable {
 
   /** Copies of blocks were bad, and are right again. */
   void mended(int copies) {
-    copy.mended().add(copies);
+    copy.repaired().add(copies);
   }
 
   long mended() {
-    return copy.mended().sum();
+    return copy.repaired().sum();
   }
 
   public Allocations allocations() {

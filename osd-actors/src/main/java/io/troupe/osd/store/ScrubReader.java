@@ -47,7 +47,7 @@ final class ScrubReader {
       Optional<byte[]> next,
       int objects,
       long bytes,
-      int mended,
+      int repaired,
       List<Damaged> damaged,
       List<byte[]> unknown) {}
 
@@ -87,11 +87,11 @@ final class ScrubReader {
   private Found summary(Optional<byte[]> next, long bytes, List<BlockRepair.Outcome> outcomes) {
     List<Damaged> damaged = new ArrayList<>();
     List<byte[]> unknown = new ArrayList<>();
-    int mended = 0;
+    int repaired = 0;
     for (BlockRepair.Outcome outcome : outcomes) {
       byte[] key = outcome.object().key();
       if (outcome.wasMended() && outcome.missing() == 0) {
-        mended++;
+        repaired++;
         copy.faults().tellOfMending(name(key), outcome.place(), outcome.cause());
       }
       if (outcome.mustWait()) {
@@ -100,8 +100,8 @@ final class ScrubReader {
         damage(outcome).ifPresent(damaged::add);
       }
     }
-    copy.mended().add(mended);
-    return new Found(next, outcomes.size(), bytes, mended, damaged, unknown);
+    copy.repaired().add(repaired);
+    return new Found(next, outcomes.size(), bytes, repaired, damaged, unknown);
   }
 
   private Optional<Damaged> damage(BlockRepair.Outcome outcome) {

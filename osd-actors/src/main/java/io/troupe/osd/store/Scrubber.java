@@ -102,7 +102,7 @@ public final class Scrubber implements AutoCloseable {
     Scrub scrub = scrubs.remove(copy);
     if (scrub != null) {
       scrub.end();
-      mendedBefore.addAndGet(copy.mended().sum());
+      mendedBefore.addAndGet(copy.repaired().sum());
     }
   }
 
@@ -114,7 +114,7 @@ public final class Scrubber implements AutoCloseable {
   public Found found() {
     return new Found(
         readBytes.get(),
-        mendedBefore.get() + scrubs.keySet().stream().mapToLong(c -> c.mended().sum()).sum(),
+        mendedBefore.get() + scrubs.keySet().stream().mapToLong(c -> c.repaired().sum()).sum(),
         scrubs.values().stream().mapToInt(Scrub::damaged).sum());
   }
 

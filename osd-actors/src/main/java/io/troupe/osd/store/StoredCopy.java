@@ -40,7 +40,7 @@ public final class StoredCopy {
   private final BlockIndex index;
   private final ObjectIndex objects;
   private final int objectsAtOnce;
-  private final LongAdder mended = new LongAdder();
+  private final LongAdder repaired = new LongAdder();
 
   /**
    * Creates the view of a set member.
@@ -90,7 +90,7 @@ public final class StoredCopy {
               Long.MAX_VALUE,
               Long.MAX_VALUE,
               key -> ObjectKeys.fileIn(key).equals(file) && ObjectKeys.objectIn(key) < below);
-      repaired += found.mended();
+      repaired += found.repaired();
       unchecked += found.unknown().size() + found.damaged().size();
       next = found.next();
     }
@@ -129,7 +129,7 @@ public final class StoredCopy {
     return faults;
   }
 
-  LongAdder mended() {
-    return mended;
+  LongAdder repaired() {
+    return repaired;
   }
 }

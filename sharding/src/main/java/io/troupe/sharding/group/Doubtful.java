@@ -171,7 +171,7 @@ public final class Doubtful implements Extension {
     return groups.contains(group);
   }
 
-  /** The node has joined the group anew, has left it, or has nobody to get it from. */
+  /** The node has rejoined the group, has left it, or has no member to restore it from. */
   public synchronized void settled(GroupId group) {
     if (groups.remove(group)) {
       resolveIfNone();
