@@ -64,7 +64,7 @@ public final class FileLocks<W> {
 
   /** As {@link #put}, but what its owner has for himself stays so. */
   public void add(Lock lock) {
-    outside(lock, l -> l.isWeakenedBy(lock)).forEach(this::put);
+    outside(lock).forEach(this::put);
   }
 
   /** Whether others could share afterwards what its owner has for himself. */
@@ -105,11 +105,11 @@ public final class FileLocks<W> {
     now.forEach(this::put);
   }
 
-  /** What is left of a lock without the ranges of those. */
-  private List<Lock> outside(Lock lock, Predicate<Lock> which) {
+  /** The parts of a lock that weaken no held lock. */
+  private List<Lock> outside(Lock lock) {
     List<Lock> parts = List.of(lock);
     for (Lock l : held) {
-      if (which.test(l)) {
+      if (l.isWeakenedBy(lock)) {
         parts = parts.stream().flatMap(p -> p.outside(l.start(), l.end()).stream()).toList();
       }
     }

@@ -1,5 +1,6 @@
 package io.troupe.gateway.backlog;
 
+import io.troupe.actors.access.Steps;
 import io.troupe.actors.delegation.Deferred;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
@@ -128,11 +129,8 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
     if (forgetRefusal(parent, name)) {
       return CompletableFuture.completedFuture(RefusedChanges.error(parent));
     }
-    Function<Result<Done>, CompletionStage<Result<Done>>> atMrc =
+    Function<Done, CompletionStage<Result<Done>>> atMrc =
         checked -> {
-          if (checked instanceof Result.Failed<Done>) {
-            return CompletableFuture.completedFuture(checked);
-          }
           beforeMrc.run();
           return mrc.across().once(partition(parent), memo, command);
         };
@@ -144,10 +142,9 @@ public record ChangeCalls(VolumeId volume, Mrc mrc, Optional<Backlogs> backlogs)
         change -> Done.DONE,
         inode -> now(Done.DONE),
         () ->
-            backlogs
-                .map(b -> b.checkRemoval(parent, name))
-                .orElseGet(() -> now(Done.DONE))
-                .thenCompose(atMrc));
+            Steps.then(
+                backlogs.map(b -> b.checkRemoval(parent, name)).orElseGet(() -> now(Done.DONE)),
+                atMrc));
   }
 
   private static int modeOf(FileType type, int mode) {

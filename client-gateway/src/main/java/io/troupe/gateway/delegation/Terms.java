@@ -1,5 +1,6 @@
 package io.troupe.gateway.delegation;
 
+import io.troupe.actors.access.Steps;
 import io.troupe.actors.delegation.Recall;
 import io.troupe.actors.delegation.Term;
 import io.troupe.actors.errors.Done;
@@ -358,18 +359,13 @@ final class Terms {
     var unused = outer.lost(partition);
     // The end of the term releases the claims, which have to protect what is left in the backlog.
     CompletionStage<Result<Done>> asked =
-        around
-            .writes()
-            .handOver(partition)
-            .thenCompose(
-                flushed ->
-                    flushed instanceof Result.Failed<Done>
-                        ? CompletableFuture.completedFuture(flushed)
-                        : around
-                            .cluster()
-                            .askVolume(
-                                id(partition),
-                                r -> new VolumeCommand.EndTerm(around.id(), number, r)));
+        Steps.then(
+            around.writes().handOver(partition),
+            flushed ->
+                around
+                    .cluster()
+                    .askVolume(
+                        id(partition), r -> new VolumeCommand.EndTerm(around.id(), number, r)));
     return asked.toCompletableFuture();
   }
 

@@ -1,5 +1,6 @@
 package io.troupe.fuse.ops;
 
+import io.troupe.actors.access.Steps;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
@@ -32,7 +33,7 @@ final class DirectWrites {
     if (WriteIn.appends(r.memory(), r.body())) {
       session.kernel().sizes().limitEntries(inode, offset);
     }
-    return Stages.then(removeCapabilities(inode, r.uid()), done -> write.get())
+    return Steps.then(removeCapabilities(inode, r.uid()), done -> write.get())
         .thenCompose(
             written -> {
               long from = written instanceof Result.Ok<Long>(Long at) ? at : offset;
@@ -48,7 +49,7 @@ final class DirectWrites {
             written ->
                 written instanceof Result.Failed<Long>
                     ? CompletableFuture.completedFuture(written)
-                    : Stages.then(sync(r), done -> CompletableFuture.completedFuture(written)));
+                    : Steps.then(sync(r), done -> CompletableFuture.completedFuture(written)));
   }
 
   private CompletionStage<Result<Done>> sync(Request r) {

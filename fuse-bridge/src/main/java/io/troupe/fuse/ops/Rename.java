@@ -1,5 +1,6 @@
 package io.troupe.fuse.ops;
 
+import io.troupe.actors.access.Steps;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -43,7 +44,7 @@ final class Rename implements Operation {
               return CompletableFuture.completedFuture(null);
             };
     CompletionStage<Result<Done>> renamed =
-        Stages.then(
+        Steps.then(
             removing.inDirectory(
                 r.nodeId(), session.fs().rename(r.nodeId(), name, newParent, newName, mode)),
             done -> forth.get().thenCombine(back.get(), (first, second) -> Result.ok(done)));

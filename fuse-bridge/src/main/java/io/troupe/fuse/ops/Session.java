@@ -1,5 +1,6 @@
 package io.troupe.fuse.ops;
 
+import io.troupe.actors.access.Steps;
 import io.troupe.actors.errors.Done;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -145,7 +146,7 @@ final class Session {
 
   /** Completes when the kernel may be given the result of a truncate or attribute change. */
   CompletionStage<Result<Attributes>> changed(CompletionStage<Result<Attributes>> change) {
-    return Stages.then(change, a -> kernel.sizes().changed(a).thenApply(none -> Result.ok(a)));
+    return Steps.then(change, a -> kernel.sizes().changed(a).thenApply(none -> Result.ok(a)));
   }
 
   AppendSequencer appends() {

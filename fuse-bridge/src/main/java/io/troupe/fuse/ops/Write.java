@@ -1,5 +1,6 @@
 package io.troupe.fuse.ops;
 
+import io.troupe.actors.access.Steps;
 import io.troupe.actors.errors.Errno;
 import io.troupe.actors.errors.Result;
 import io.troupe.actors.fs.Attributes;
@@ -64,7 +65,7 @@ final class Write implements Operation {
     if (!WriteIn.hasDirectFlag(m, r.body())) {
       return append.get();
     }
-    return Stages.then(
+    return Steps.then(
         Memo.NONE.during(() -> session.fs().getAttributes(r.nodeId())),
         file -> session.appends().inOrder(handle, file, offset, (int) source.byteSize(), append));
   }
@@ -81,7 +82,7 @@ final class Write implements Operation {
     }
     // The request's memo belongs to the append.
     AttributeChange change = AttributeChange.NONE.withClearSetGid();
-    return Stages.then(
+    return Steps.then(
         Memo.NONE.during(() -> session.fs().setAttributes(r.nodeId(), change)), a -> write.get());
   }
 

@@ -63,10 +63,6 @@ final class Ranges {
     return (int) (location >>> 32);
   }
 
-  int size() {
-    return all.size();
-  }
-
   void addAll(Ranges others) {
     others.all.forEach(this::add);
   }

@@ -199,14 +199,14 @@ final class DirectoryCore {
       return Optional.empty();
     }
     List<ServiceRecord> online = onlineOsds(state, now);
+    List<ServiceRecord> staying = staying(state, now);
     List<OsdSet> healed =
-        SetPlan.heal(
-            state.sets(), online, staying(state, now), node -> isGone(state, node, now), bytes);
+        SetPlan.heal(state.sets(), online, staying, node -> isGone(state, node, now), bytes);
     if (!healed.isEmpty()) {
       return Optional.of(state.with(healed));
     }
     List<OsdSet> witnessed =
-        witnesses.changes(state, staying(state, now), node -> isGone(state, node, now), now);
+        witnesses.changes(state, staying, node -> isGone(state, node, now), now);
     if (!witnessed.isEmpty()) {
       return Optional.of(state.with(witnessed));
     }
