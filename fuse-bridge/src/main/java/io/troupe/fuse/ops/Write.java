@@ -39,7 +39,7 @@ final class Write implements Operation {
         kills && session.attributes().last(inode).filter(a -> takesSetGid(r, a)).isPresent();
     Memo memo = Memo.ofCall();
     Supplier<CompletionStage<Result<Long>>> write =
-        () -> withoutSetGid(r, takesSetGid, () -> store(r, memo, source, kills));
+        () -> withoutSetGid(r, memo, takesSetGid, () -> store(r, memo, source, kills));
     boolean isDirect = WriteIn.bypassesCache(m, r.body()) && session.openFiles().isDirect(handle);
     r.answer(
         isDirect ? direct.run(r, write) : session.kernel().pages().writing(inode, write),
@@ -76,14 +76,15 @@ final class Write implements Operation {
 
   /** What the file system takes away by itself does not depend on who writes; this does. */
   private <T> CompletionStage<Result<T>> withoutSetGid(
-      Request r, boolean takesSetGid, Supplier<CompletionStage<Result<T>>> write) {
+      Request r, Memo memo, boolean takesSetGid, Supplier<CompletionStage<Result<T>>> write) {
     if (!takesSetGid) {
       return write.get();
     }
     // The request's memo belongs to the append.
     AttributeChange change = AttributeChange.NONE.withClearSetGid();
     return Steps.then(
-        Memo.NONE.during(() -> session.fs().setAttributes(r.nodeId(), change)), a -> write.get());
+        memo.blank().during(() -> session.fs().setAttributes(r.nodeId(), change)),
+        a -> write.get());
   }
 
   private void reply(Request r, long at, boolean isDirect, boolean takesSetGid) {
