@@ -79,7 +79,7 @@ final class Concerns {
   private void offline(ServiceRecord r) {
     String replace = "troupe node replace %s NEW".formatted(r.node());
     boolean isMember =
-        ListedGroup.all(view).stream()
+        ListedGroup.active(view)
             .anyMatch(
                 g ->
                     g.role() != Role.OSD
@@ -109,7 +109,7 @@ final class Concerns {
   /** Points to the forced recovery of groups without a quorum that have a replica online. */
   private void lostQuorums() {
     String survivors =
-        ListedGroup.all(view).stream()
+        ListedGroup.active(view)
             .filter(g -> g.role() != Role.DIR && !g.hasQuorum(view))
             .flatMap(
                 g ->

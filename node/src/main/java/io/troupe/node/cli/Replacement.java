@@ -5,7 +5,6 @@ import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
-import io.troupe.actors.directory.VolumeRecord;
 import io.troupe.actors.id.NodeId;
 import io.troupe.actors.id.PartitionId;
 import io.troupe.node.runtime.ListedGroup;
@@ -33,7 +32,8 @@ record Replacement(DirectoryView view, NodeId old, NodeId successor) {
     if (!view.isOnline(successor)) {
       return Optional.of("node " + name(successor) + " is offline: start it first");
     }
-    for (ListedGroup group : groups().filter(g -> g.record().wanted().contains(old)).toList()) {
+    for (ListedGroup group :
+        ListedGroup.active(view).filter(g -> g.record().wanted().contains(old)).toList()) {
       if (!group.hasQuorum(view)) {
         if (!isBeyondRecovery(group)) {
           return Optional.of(
@@ -66,19 +66,19 @@ record Replacement(DirectoryView view, NodeId old, NodeId successor) {
    * The DIR and the partitions that still want the old node. The DIR reassigns replica sets itself.
    */
   List<ListedGroup> toRequest() {
-    return groups()
+    return ListedGroup.active(view)
         .filter(g -> g.role() != Role.OSD && g.hasQuorum(view) && g.record().wanted().contains(old))
         .toList();
   }
 
   /** The groups that are still changing their members. */
   List<ListedGroup> pending() {
-    return groups().filter(g -> isConcerned(g) && obstacle(g).isEmpty()).toList();
+    return ListedGroup.active(view).filter(g -> isConcerned(g) && obstacle(g).isEmpty()).toList();
   }
 
   /** The groups that cannot finish without the operator, each with the reason. */
   List<String> blocked() {
-    return groups()
+    return ListedGroup.active(view)
         .filter(this::isConcerned)
         .flatMap(g -> obstacle(g).map(why -> g.name() + " " + why).stream())
         .toList();
@@ -133,16 +133,6 @@ record Replacement(DirectoryView view, NodeId old, NodeId successor) {
         + Words.count(pending.stream().filter(g -> g.role() == Role.OSD).count(), "replica set")
         + (percent.isPresent() ? "; copying at " + (int) percent.getAsDouble() + " %" : "")
         + (view.isOnline(successor) ? "" : "; waiting for offline node " + name(successor));
-  }
-
-  private Stream<ListedGroup> groups() {
-    return ListedGroup.all(view).stream()
-        .filter(
-            g ->
-                g.log()
-                    .flatMap(id -> view.volume(id.volume()))
-                    .filter(v -> v.state() != VolumeRecord.State.ACTIVE)
-                    .isEmpty());
   }
 
   private ServiceRecord record(NodeId node) {

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
  * The DIR, a partition or a replica set, as the catalog lists it.
@@ -53,6 +54,17 @@ public record ListedGroup(
                         set.keepers(),
                         set.witnesses())));
     return all;
+  }
+
+  /** All groups except the partitions of volumes that are being created or removed. */
+  public static Stream<ListedGroup> active(DirectoryView view) {
+    return all(view).stream()
+        .filter(
+            g ->
+                g.log()
+                    .flatMap(id -> view.volume(id.volume()))
+                    .filter(v -> v.state() != VolumeRecord.State.ACTIVE)
+                    .isEmpty());
   }
 
   /** Whether a majority of its voters is online. */
