@@ -233,7 +233,28 @@ record TakeOver(
         .thenRun(() -> held.forEach(this::inheritClaim))
         .thenCompose(done -> inSteps(recovery.inodes(), this::resumeClosedFile))
         .thenCompose(done -> endLegacySession(dead))
-        .thenRun(leases()::resumed);
+        .thenRun(leases()::resumed)
+        .thenRun(() -> syncInBackground(handles));
+  }
+
+  /**
+   * Syncs the written files that have no record of unsynced writes, because a process of release
+   * 0.2 kept no such records. One file at a time, so that the calls that have waited for the
+   * takeover do not queue behind a sync of every open file.
+   */
+  private void syncInBackground(List<Inherited> handles) {
+    List<Long> written = List.copyOf(writtenByFile(handles).keySet());
+    if (!written.isEmpty()) {
+      var unusedSizes = partitions.ask(mrc::sync);
+      var unusedData = inSteps(written, 1, this::syncIfDirty);
+    }
+  }
+
+  private CompletionStage<?> syncIfDirty(long inode) {
+    OpenInode open = files.ofInode(inode);
+    return open == null || open.isClean()
+        ? CompletableFuture.completedFuture(Done.DONE)
+        : flush.of(open, Flushing.CLOSE);
   }
 
   private List<Long> lost(List<Inherited> handles) {
@@ -282,9 +303,14 @@ record TakeOver(
 
   private static <T> CompletionStage<?> inSteps(
       List<T> items, Function<T, CompletionStage<?>> action) {
+    return inSteps(items, AT_ONCE, action);
+  }
+
+  private static <T> CompletionStage<?> inSteps(
+      List<T> items, int concurrency, Function<T, CompletionStage<?>> action) {
     CompletionStage<Void> all = CompletableFuture.completedFuture(null);
-    for (int from = 0; from < items.size(); from += AT_ONCE) {
-      List<T> some = items.subList(from, Math.min(items.size(), from + AT_ONCE));
+    for (int from = 0; from < items.size(); from += concurrency) {
+      List<T> some = items.subList(from, Math.min(items.size(), from + concurrency));
       all =
           all.thenCompose(
               before ->
@@ -358,7 +384,7 @@ record TakeOver(
                         dead.holder())));
   }
 
-  /** Reopens a handle, and syncs what the dead process has written through it. */
+  /** Reopens a handle, and syncs the writes that are known to be unsynced. */
   private CompletionStage<?> open(Inherited file) {
     refusals.inherited(file.handle(), file.inode());
     return untilAnswered(() -> opener.open(file.inode(), false))
@@ -366,8 +392,11 @@ record TakeOver(
             opened -> {
               if (opened instanceof Result.Ok<Opener.Opened>(Opener.Opened o)) {
                 OpenInode open = files.renumber(o.handle(), file.handle());
-                if (recovery.adopt(open) || file.written().isPresent()) {
+                boolean isDirty = recovery.adopt(open) || !open.isClean();
+                if (isDirty || file.written().isPresent()) {
                   open.content().inheritUnsynced();
+                }
+                if (isDirty) {
                   var unused = flush.of(open, Flushing.FSYNC);
                 }
               }
