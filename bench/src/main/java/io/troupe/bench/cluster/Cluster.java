@@ -146,7 +146,7 @@ public final class Cluster implements AutoCloseable {
   }
 
   private Node node(String name, String roles, List<String> more) throws IOException {
-    List<String> words = Program.words(layout == Layout.FOR_FAULTS);
+    List<String> words = Program.words("node", layout == Layout.FOR_FAULTS);
     words.addAll(List.of("node", "-Dtroupe.directory.replicas=" + seeds.size(), security()));
     words.add(
         switch (layout) {
@@ -165,7 +165,7 @@ public final class Cluster implements AutoCloseable {
 
   /** A process outside of the cluster. */
   private Node client(String name, Network.Host host, boolean isShortLived, List<String> verb) {
-    List<String> words = Program.words(isShortLived);
+    List<String> words = Program.words(verb.getFirst(), isShortLived);
     words.addAll(verb);
     words.addAll(List.of("--node", String.join(",", seeds), security()));
     words.add("-Dtroupe.gateway.client-host=" + host.address());

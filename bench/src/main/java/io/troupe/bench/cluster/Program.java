@@ -6,11 +6,11 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 
 /**
- * How {@code troupe} is started, with the flags of {@code bin/troupe}. All processes share the
- * cache that {@code bin/train} has made for nodes, if there is one, which saves a third of the
- * processor time of a start.
+ * Builds the command line of a {@code troupe} process, with the JVM flags and the startup caches
+ * that {@code bin/troupe} uses.
  */
 final class Program {
   private static final List<String> JVM =
@@ -34,22 +34,22 @@ final class Program {
 
   private Program() {}
 
-  /** All but the verb and what follows it. */
-  static List<String> words(boolean isShortLived) {
+  /** The command line up to, but without, the subcommand. */
+  static List<String> words(String subcommand, boolean isShortLived) {
     List<String> words =
-        words(System.getProperty(JAR_PROPERTY, System.getProperty("java.class.path")));
+        words(subcommand, System.getProperty(JAR_PROPERTY, System.getProperty("java.class.path")));
     if (isShortLived) {
       words.add(1, SHORT_LIVED);
     }
     return words;
   }
 
-  static List<String> words(String classPath) {
+  static List<String> words(String subcommand, String classPath) {
     List<String> words = new ArrayList<>();
     words.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     words.addAll(JVM);
     Optional<Path> jar = packed(classPath);
-    Optional<Path> cache = jar.map(Program::cacheOf).filter(c -> isNewer(c, jar.get()));
+    Optional<Path> cache = jar.flatMap(j -> cacheFor(subcommand, j));
     if (cache.isPresent()) {
       words.addAll(
           List.of(
@@ -76,9 +76,22 @@ final class Program {
         .findFirst();
   }
 
-  private static Path cacheOf(Path jar) {
+  /** Falls back to the cache for nodes. */
+  private static Optional<Path> cacheFor(String subcommand, Path jar) {
+    String suffix =
+        switch (subcommand) {
+          case "mount" -> "-mount";
+          case "status", "mkvol" -> "-command";
+          default -> "";
+        };
+    return Stream.of(cacheOf(jar, suffix), cacheOf(jar, ""))
+        .filter(cache -> isNewer(cache, jar))
+        .findFirst();
+  }
+
+  private static Path cacheOf(Path jar, String suffix) {
     String build = System.getProperty("java.runtime.version");
-    String trained = jar.toString().replaceFirst("\\.jar$", "") + "-jdk-" + build + ".aot";
+    String trained = jar.toString().replaceFirst("\\.jar$", "") + "-jdk-" + build + suffix + ".aot";
     return Path.of(System.getProperty(CACHE_PROPERTY, trained));
   }
 

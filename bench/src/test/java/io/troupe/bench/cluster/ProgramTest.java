@@ -25,13 +25,24 @@ final class ProgramTest {
   void takesNoCacheOfAnEarlierBuild() throws IOException {
     String jar = file("troupe-node-1-all.jar", BUILT).toString();
     String classPath = "/bench.jar:" + jar;
-    assertThat(Program.words(classPath)).contains("-cp", classPath);
+    assertThat(Program.words("mount", classPath)).contains("-cp", classPath);
 
     String name = "troupe-node-1-all-jdk-" + System.getProperty("java.runtime.version") + ".aot";
     String cache = "-XX:AOTCache=" + file(name, BUILT.plusSeconds(1));
-    assertThat(Program.words(classPath)).contains(cache).endsWith("-jar", jar);
+    assertThat(Program.words("mount", classPath)).contains(cache).endsWith("-jar", jar);
 
     file("troupe-node-1-all.jar", BUILT.plusSeconds(2));
-    assertThat(Program.words(classPath)).doesNotContain(cache).contains("-cp", classPath);
+    assertThat(Program.words("mount", classPath)).doesNotContain(cache).contains("-cp", classPath);
+  }
+
+  @Test
+  void givesMountsTheirOwnCache() throws IOException {
+    String jar = file("troupe-node-1-all.jar", BUILT).toString();
+    String stem = "troupe-node-1-all-jdk-" + System.getProperty("java.runtime.version");
+    Path forNodes = file(stem + ".aot", BUILT.plusSeconds(1));
+    Path forMounts = file(stem + "-mount.aot", BUILT.plusSeconds(1));
+
+    assertThat(Program.words("node", jar)).contains("-XX:AOTCache=" + forNodes);
+    assertThat(Program.words("mount", jar)).contains("-XX:AOTCache=" + forMounts);
   }
 }
