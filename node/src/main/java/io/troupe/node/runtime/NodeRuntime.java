@@ -91,7 +91,10 @@ import org.slf4j.LoggerFactory;
  */
 public final class NodeRuntime implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeRuntime.class);
-  private static final Duration STOP_LIMIT = Duration.ofSeconds(15);
+
+  /** On a busy machine, two phases of Pekko's shutdown may each run into their timeout of 10 s. */
+  private static final Duration STOP_LIMIT = Duration.ofSeconds(30);
+
   private static final Duration READY_LIMIT = Duration.ofSeconds(30);
   private static final Duration DIRECTORY_LIMIT = Duration.ofSeconds(10);
 
@@ -612,7 +615,9 @@ public final class NodeRuntime implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    osd.ifPresent(OsdRole::close); // has closed with the system, unless that did not end
+    // Both stores have closed with the system, unless its shutdown has not finished.
+    osd.ifPresent(OsdRole::close);
+    LsmStores.get(system).store().close();
     try {
       data.close();
     } catch (IOException e) {
