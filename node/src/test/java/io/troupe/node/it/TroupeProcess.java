@@ -282,7 +282,11 @@ final class TroupeProcess implements AutoCloseable {
 
   /** SIGTERM; returns the exit status. */
   int terminate() {
-    process.destroy();
+    if (process instanceof InJvmCommand) {
+      process.destroy();
+    } else {
+      process.toHandle().destroy(); // Process.destroy would close the output before the last lines
+    }
     await(STOP_SECONDS);
     return process.exitValue();
   }
