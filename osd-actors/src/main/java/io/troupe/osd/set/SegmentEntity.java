@@ -259,7 +259,7 @@ final class SegmentEntity {
       CopyState.advance(disk, seen.get(), marked.get());
       task.answer().ok(MemorySegment.NULL, now);
     } catch (IOException e) {
-      task.answer().failed(Errno.EIO, String.valueOf(e.getMessage()));
+      task.answer().failed(StoreFailure.errnoOf(e), String.valueOf(e.getMessage()));
     }
   }
 
@@ -278,7 +278,7 @@ final class SegmentEntity {
               found,
               found.size() < SEGMENTS_AT_ONCE ? Long.MAX_VALUE : found.getLast().object() + 1));
     } catch (IOException e) {
-      return Result.failed(Errno.EIO, String.valueOf(e.getMessage()));
+      return Result.failed(StoreFailure.errnoOf(e), String.valueOf(e.getMessage()));
     }
   }
 
@@ -317,7 +317,7 @@ final class SegmentEntity {
             there.read(r.object() * PART + r.offsetInObject(), bytes.asByteBuffer());
             task.answer().ok(bytes, 0);
           } catch (IOException e) { // it may have been deleted, or closed, meanwhile
-            task.answer().failed(Errno.EIO, String.valueOf(e.getMessage()));
+            task.answer().failed(StoreFailure.errnoOf(e), String.valueOf(e.getMessage()));
           }
         });
   }
@@ -347,7 +347,7 @@ final class SegmentEntity {
       task.answer().failed(e.errno(), e.detail());
     } catch (IOException e) {
       context.getLog().warn("segment={} event=disk-fault cause=\"{}\"", id, e.getMessage());
-      task.answer().failed(Errno.EIO, String.valueOf(e.getMessage()));
+      task.answer().failed(StoreFailure.errnoOf(e), String.valueOf(e.getMessage()));
     }
   }
 
@@ -419,7 +419,7 @@ final class SegmentEntity {
       disk.delete(id);
       return Result.ok(Done.DONE);
     } catch (IOException e) {
-      return Result.failed(Errno.EIO, String.valueOf(e.getMessage()));
+      return Result.failed(StoreFailure.errnoOf(e), String.valueOf(e.getMessage()));
     }
   }
 

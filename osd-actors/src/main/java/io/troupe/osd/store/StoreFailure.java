@@ -48,7 +48,7 @@ public final class StoreFailure extends Exception {
    * What a client is told of a failure, however it was wrapped. A busy log or another master is
    * EBUSY, which clients retry; EIO would make them discard their buffered writes.
    */
-  static Errno errnoOf(Throwable failure) {
+  public static Errno errnoOf(Throwable failure) {
     return switch (failure) {
       case NoSpaceException _ -> Errno.ENOSPC;
       case ServedElsewhereException _ -> Errno.EBUSY;

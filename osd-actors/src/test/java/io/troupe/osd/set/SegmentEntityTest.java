@@ -288,4 +288,18 @@ final class SegmentEntityTest {
     first.receiveMessage(LIMIT); // a refusal, behind that
     assertThat(disk.allocatedBlocks()).isEqualTo(before - 3);
   }
+
+  /** After EIO the master would skip this replica as faulty. */
+  @Test
+  void reportsEnospcIfTheDiskFillsAfterTheSpaceCheck() {
+    assertThat(write()).succeedsWithin(LIMIT);
+    disk.inject(SimBlockDisk.Fault.NO_SPACE, 0);
+    var request =
+        new ObjectRequest(ObjectRequest.Kind.WRITE, new Segment(1, 1).file(), 0, 4096, 4096, 0, 1);
+
+    assertThat(ask(segment, request, MemorySegment.ofArray(new byte[4096])))
+        .failsWithin(LIMIT)
+        .withThrowableThat()
+        .withMessageContaining("ENOSPC");
+  }
 }
