@@ -79,6 +79,7 @@ public final class Emptying {
   private static final class Round {
     private long found;
     private long moved;
+    private long failures;
     private Optional<String> cause = Optional.empty();
 
     /** The file that the cause belongs to. */
@@ -93,7 +94,7 @@ public final class Emptying {
     }
 
     synchronized void failed(String what, Result.Failed<?> why) {
-      if (found - moved <= MOST_TOLD) {
+      if (++failures <= MOST_TOLD) {
         LOG.warn("{} event=not-moved cause=\"{}\"", what, why.detail());
       }
       cause = cause.or(() -> Optional.of(why.detail()));
