@@ -27,6 +27,7 @@ final class Routes {
   }
 
   private final boolean indexed;
+  private CompletableFuture<Void> earlierWrites = CompletableFuture.allOf();
   private volatile Period period = new Period();
   private volatile Function<String, Optional<CommitRoute>> byPersistenceId = id -> Optional.empty();
 
@@ -74,7 +75,8 @@ final class Routes {
     Period before = period;
     period = new Period();
     before.leave();
-    return before.over;
+    earlierWrites = CompletableFuture.allOf(earlierWrites, before.over);
+    return earlierWrites.copy();
   }
 
   /** Whether the id has a route that {@linkplain CommitRoute#readsStateInline reads inline}. */
