@@ -65,9 +65,9 @@ final class ChannelInput extends InputStream {
   @Override
   public long skip(long n) throws IOException {
     long from = channel.position();
-    long to = n <= 0 ? from : Math.max(from, Math.min(channel.size(), from + n));
-    channel.position(to);
-    return to - from;
+    long skipped = n <= 0 ? 0 : Math.clamp(channel.size() - from, 0, n);
+    channel.position(from + skipped);
+    return skipped;
   }
 
   @Override

@@ -142,7 +142,7 @@ final class TroupeChannel extends FileChannel {
     }
     fs.settle(inode);
     int limit = destination.limit();
-    destination.limit(Math.min(limit, destination.position() + PIECE_BYTES));
+    destination.limit(destination.position() + Math.min(destination.remaining(), PIECE_BYTES));
     try {
       int n = Failures.done(file().read(destination, offset), path);
       return n == 0 ? -1 : n;

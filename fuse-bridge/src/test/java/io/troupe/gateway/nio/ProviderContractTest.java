@@ -160,4 +160,16 @@ final class ProviderContractTest {
     }
     assertThat(lock.isValid()).isFalse();
   }
+
+  @ParameterizedTest
+  @EnumSource(Provider.class)
+  void theLargestSkipStopsAtTheEndOfTheFile(Provider provider) throws IOException {
+    Path file = Files.write(root(provider).resolve("f"), new byte[] {1, 2, 3});
+    try (InputStream in = Files.newInputStream(file)) {
+      assertThat(in.read()).isEqualTo(1);
+
+      assertThat(in.skip(Long.MAX_VALUE)).isEqualTo(2);
+      assertThat(in.read()).isEqualTo(-1);
+    }
+  }
 }
