@@ -6,7 +6,6 @@ import io.troupe.actors.id.NodeId;
 import io.troupe.actors.lease.CellView;
 import io.troupe.actors.lease.Lease;
 import io.troupe.actors.lease.LeaseMessage;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -279,18 +278,6 @@ public final class LeaseNode {
 
   public int openCells() {
     return cells.size();
-  }
-
-  /** Cells whose lease this node holds or wants. */
-  public List<CellId> busyCells() {
-    List<CellId> busy = new ArrayList<>();
-    cells.forEach(
-        (id, cell) -> {
-          if (cell.proposer != null && !cell.proposer.isIdle()) {
-            busy.add(id);
-          }
-        });
-    return busy;
   }
 
   private void keepUntilOpened(NodeId from, LeaseMessage m) {
