@@ -175,9 +175,14 @@ public final class Request {
     staleTold = thread;
   }
 
-  /** That is run once, when the kernel has got the reply. */
+  /** Adds an action that runs once, after the reply has been sent to the kernel. */
   public void onReplied(Runnable action) {
-    whenReplied = action;
+    Runnable earlier = whenReplied;
+    whenReplied =
+        () -> {
+          earlier.run();
+          action.run();
+        };
   }
 
   /** Success without a body. */

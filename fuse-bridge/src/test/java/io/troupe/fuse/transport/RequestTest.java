@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatIOException;
 import io.troupe.fuse.libc.Descriptors;
 import io.troupe.fuse.libc.Pages;
 import java.io.RandomAccessFile;
+import java.util.ArrayList;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class RequestTest {
@@ -26,5 +28,20 @@ final class RequestTest {
     } finally {
       empty.close();
     }
+  }
+
+  @Test
+  void runsEveryReplyAction() throws Exception {
+    List<String> ran = new ArrayList<>();
+    try (RequestPool pool = new RequestPool(1)) {
+      Request request = pool.take();
+      request.onReplied(() -> ran.add("first"));
+      request.onReplied(() -> ran.add("second"));
+
+      request.noReply();
+      pool.give(request);
+    }
+
+    assertThat(ran).containsExactly("first", "second");
   }
 }
