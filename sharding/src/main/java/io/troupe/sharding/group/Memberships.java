@@ -217,6 +217,7 @@ public final class Memberships {
               stages.remove(id);
               members.remove(id);
               told.remove(id);
+              missing.remove(id);
               content.left(id);
               doubtful.settled(GroupIds.of(id));
             }
