@@ -617,10 +617,9 @@ public final class NodeRuntime implements AutoCloseable {
     }
     // Both stores have closed with the system, unless its shutdown has not finished.
     osd.ifPresent(OsdRole::close);
-    LsmStores.get(system).store().close();
-    try {
-      data.close();
-    } catch (IOException e) {
+    try (data) {
+      LsmStores.get(system).store().close();
+    } catch (IOException | UncheckedIOException e) {
       LOG.warn("node={} event=close-failed", data.node(), e);
     }
     LOG.info("node={} event=stopped", data.node());
