@@ -254,7 +254,7 @@ record TakeOver(
     OpenInode open = files.ofInode(inode);
     return open == null || open.isClean()
         ? CompletableFuture.completedFuture(Done.DONE)
-        : flush.of(open, Flushing.CLOSE);
+        : flush.of(open, Flushing.FSYNC);
   }
 
   private List<Long> lost(List<Inherited> handles) {
