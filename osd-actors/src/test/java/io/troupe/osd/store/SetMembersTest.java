@@ -619,6 +619,20 @@ final class SetMembersTest {
   }
 
   @Test
+  void aBackfillListsNoDirectory() throws Exception {
+    write(30);
+    steps(3);
+    put(D, false, true, true, false);
+    nodes[D].follow(records, Integer.MAX_VALUE);
+    int listings = Arrays.stream(disks).mapToInt(SimBlockDisk::listings).sum();
+
+    nodes[D].heal(bursts);
+
+    assertThat(Arrays.stream(disks).mapToInt(SimBlockDisk::listings).sum()).isEqualTo(listings);
+    assertThat(nodes[D].holdsAll(records)).isTrue();
+  }
+
+  @Test
   void aMemberThatReturnsFetchesWhatItMissedAndFreesWhatWasDeleted() throws Exception {
     put(D, true, true, true, false);
     write(4);

@@ -73,6 +73,7 @@ public final class SimBlockDisk implements BlockDisk {
 
   private long operations;
   private int forces;
+  private int listings;
   private long faultAt = -1;
   private Fault fault = Fault.NONE;
   private Optional<IOException> nextNoteRefusal = Optional.empty();
@@ -136,6 +137,10 @@ public final class SimBlockDisk implements BlockDisk {
 
   synchronized int forces() {
     return forces;
+  }
+
+  synchronized int listings() {
+    return listings;
   }
 
   synchronized int segments() {
@@ -288,7 +293,14 @@ public final class SimBlockDisk implements BlockDisk {
   @Override
   public synchronized List<Integer> list() throws IOException {
     alive();
+    listings++;
     return List.copyOf(files.keySet());
+  }
+
+  @Override
+  public synchronized boolean has(int id) throws IOException {
+    alive();
+    return files.containsKey(id);
   }
 
   @Override
