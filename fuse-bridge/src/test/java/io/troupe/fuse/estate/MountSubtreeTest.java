@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -20,6 +22,14 @@ final class MountSubtreeTest {
     assertThat(mount.contains(dir.resolve("m/../other"))).isTrue();
     assertThat(mount.contains(dir.resolve("m2"))).isFalse();
     assertThat(mount.contains(dir.resolve("loop/bin"))).isFalse();
+  }
+
+  @Test
+  void aSuccessorSearchesNoProgramsInTheMount() {
+    Successor successor =
+        new Successor(List.of(), Map.of("PATH", "/vol/bin:/usr/bin"), List.of(), Duration.ZERO);
+
+    assertThat(successor.environment(Path.of("/vol")).get("PATH")).isEqualTo("/usr/bin:/bin");
   }
 
   @Test
