@@ -22,6 +22,7 @@ import io.troupe.fuse.protocol.Opcode;
 import io.troupe.fuse.protocol.OpenOut;
 import io.troupe.fuse.protocol.SetAttrIn;
 import io.troupe.fuse.protocol.Validity;
+import io.troupe.gateway.succession.Memo;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
@@ -29,6 +30,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
@@ -42,6 +44,8 @@ class OperationsTest {
 
   /** FUSE_WRITE_KILL_SUIDGID of linux/fuse.h. */
   private static final int KILL_SUIDGID = 4;
+
+  private static final int O_APPEND = 02000;
 
   private static final Instant NOW = Instant.parse("2020-02-03T04:05:06.000000007Z");
 
@@ -275,6 +279,30 @@ class OperationsTest {
       ScriptedKernel.Reply written = kernel.ask(Opcode.GETATTR, inode, new byte[16]);
       assertThat(AttrOut.attributes(written.body(), 0).mode()).isEqualTo(left);
     }
+  }
+
+  @Test
+  void anAppendClearsSetGidAsTheWritingUser() {
+    CompletableFuture<OptionalInt> uid = new CompletableFuture<>();
+    Intercepted observed =
+        new Intercepted(
+            memory,
+            (method, a) -> {
+              if (method.equals("setAttributes")) {
+                uid.complete(Memo.ofCall().uid());
+              }
+              return Optional.empty();
+            });
+    serve(new Operations(observed.fs(), CACHING, () -> now));
+    long inode = file("f", 02644).inode();
+    kernel.ask(Opcode.GETATTR, inode, new byte[16]);
+    long handle = memory.open(inode, false).toCompletableFuture().join().orThrow().handle();
+
+    kernel.send(Opcode.WRITE, inode, handle, 0L, 1, KILL_SUIDGID, 0L, O_APPEND, 0, new byte[1]);
+
+    assertThat(kernel.reply().error()).isEqualTo(InvalInodeOut.CODE);
+    assertThat(kernel.reply().error()).isZero();
+    assertThat(uid).isCompletedWithValue(OptionalInt.of(1000));
   }
 
   @Test

@@ -25,6 +25,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 class ConcernsTest {
   private static final VolumeId VOLUME = new VolumeId(new UUID(1, 1));
@@ -43,13 +45,21 @@ class ConcernsTest {
 
   private static List<String> concerns(
       List<ServiceStatus> services, List<PartitionRecord> partitions, PartitionStatus... served) {
+    return concerns(VolumeRecord.State.ACTIVE, services, partitions, served);
+  }
+
+  private static List<String> concerns(
+      VolumeRecord.State state,
+      List<ServiceStatus> services,
+      List<PartitionRecord> partitions,
+      PartitionStatus... served) {
     VolumeRecord volume =
         new VolumeRecord(
             VOLUME,
             "v",
             new VolumePolicy(new StripingPolicy(4096, 1), 0755, 0, 0),
             partitions,
-            VolumeRecord.State.ACTIVE);
+            state);
     return Concerns.of(
         new DirectoryView(new ViewVersion(1, 1), services, List.of(volume)), List.of(served));
   }
@@ -87,6 +97,19 @@ class ConcernsTest {
                     .endsWith("troupe node replace " + node(3) + " NEW"),
             c -> assertThat(c).isEqualTo("partition v/0 has no master: offline members: h:3"),
             c -> assertThat(c).isEqualTo("partition v/1 has no master: offline members: h:3"));
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"CREATING", "REMOVING"})
+  void anInactiveVolumeNeedsNoReplacementOrRecovery(VolumeRecord.State state) {
+    List<ServiceStatus> services = List.of(service(1, true, 500), service(2, false, 500));
+    List<PartitionRecord> partitions = List.of(PartitionRecord.first(List.of(node(1), node(2))));
+
+    assertThat(String.join("\n", concerns(services, partitions)))
+        .contains("troupe node replace", "troupe recover");
+    assertThat(concerns(state, services, partitions))
+        .containsExactly(
+            "node h:2 is offline; if it is permanently lost: troupe decommission " + node(2));
   }
 
   @Test
