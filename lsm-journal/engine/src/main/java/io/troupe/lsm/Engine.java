@@ -284,15 +284,26 @@ final class Engine implements AutoCloseable {
     return new Checkpointer(core).copy(target, earlier);
   }
 
+  /** See {@link Store#nextTable}. */
+  OptionalLong nextTable(Collection<Index> of, long below) {
+    core.checkOpen();
+    return nextTable(core.views().current(), of, below).stream()
+        .mapToLong(TableMeta::number)
+        .findAny();
+  }
+
+  private static Optional<TableMeta> nextTable(View view, Collection<Index> of, long below) {
+    return view.version().all().stream()
+        .filter(t -> t.number() < below && of.stream().anyMatch(i -> i.id() == t.index()))
+        .max(Comparator.comparingLong(TableMeta::number));
+  }
+
   /** See {@link Store#verifyTable}. */
   OptionalLong verifyTable(Collection<Index> of, long below) throws IOException {
     core.checkOpen();
     View view = core.views().acquire();
     try {
-      Optional<TableMeta> next =
-          view.version().all().stream()
-              .filter(t -> t.number() < below && of.stream().anyMatch(i -> i.id() == t.index()))
-              .max(Comparator.comparingLong(TableMeta::number));
+      Optional<TableMeta> next = nextTable(view, of, below);
       if (next.isEmpty()) {
         return OptionalLong.empty();
       }

@@ -231,6 +231,14 @@ public final class Store implements Reader, AutoCloseable {
   }
 
   /**
+   * The number of the table that {@link #verifyTable} would read now, or empty if none is left.
+   * Reads no file, so a caller can use it to skip a table that fails.
+   */
+  public OptionalLong nextTable(Collection<Index> of, long below) {
+    return engine.nextTable(of, below);
+  }
+
+  /**
    * Makes a copy of the store in a directory, as of one moment while writes go on: at least all
    * that was committed before the call. Tables become hard links where the directory is on the same
    * file system: such a copy takes little time and, as long as the store keeps the tables too, no

@@ -19,8 +19,10 @@ import io.troupe.osd.store.SimBlockDisk;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 import java.util.Set;
@@ -31,6 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** How a member finds and reports faults of its own storage. */
 final class MemberStorageTest {
   private static final long SECOND = Duration.ofSeconds(1).toNanos();
+  private static final long HOUR = Duration.ofHours(1).toNanos();
   private static final byte[] KEY = {1};
 
   @TempDir Path dir;
@@ -98,24 +101,79 @@ final class MemberStorageTest {
   @Test
   void aScrubFindsAFlippedBitInACachedTable() throws IOException {
     try (Store store = Store.open(dir.resolve("lsm"), StoreOptions.small())) {
-      Index inline = store.index(GroupRecords.name(1, "osd.inline"));
-      byte[] value = new byte[16_000];
-      new Random(1).nextBytes(value);
-      store.commitAndWait(new WriteBatch().put(inline, KEY, value), Durability.SYNC);
-      store.checkpoint(dir.resolve("flushed"));
-      assertThat(store.get(inline, KEY)).isPresent();
+      Path table = writeTable(store, store.index(GroupRecords.name(1, "osd.inline")));
       TableScrub scrub = new TableScrub(store, 1, Duration.ofSeconds(10), 0);
       scrub.step(10 * SECOND);
       scrub.step(15 * SECOND);
 
-      long number = store.verifyTable(List.of(inline), Long.MAX_VALUE).orElseThrow();
-      Path table = dir.resolve("lsm").resolve(TableFormat.fileName(number));
-      byte[] bytes = Files.readAllBytes(table);
-      bytes[1000] ^= 1;
-      Files.write(table, bytes);
+      flipBit(table);
 
       scrub.step(19 * SECOND);
       assertThatThrownBy(() -> scrub.step(20 * SECOND)).isInstanceOf(CorruptionException.class);
     }
+  }
+
+  @Test
+  void aScrubRetriesATableAfterATransientError() throws IOException {
+    try (Store store = Store.open(dir.resolve("lsm"), StoreOptions.small())) {
+      Path table = writeTable(store, index(store, 0));
+      flipBit(table);
+      TableScrub scrub = new TableScrub(store, 1, Duration.ofDays(7), 0);
+
+      Path moved = Files.move(table, dir.resolve("moved"));
+      assertThatThrownBy(() -> scrub.step(HOUR)).isInstanceOf(NoSuchFileException.class);
+      Files.move(moved, table);
+
+      assertThat(errorsOfFirstRound(scrub)).singleElement().isInstanceOf(CorruptionException.class);
+    }
+  }
+
+  @Test
+  void aScrubContinuesPastATableThatStaysUnreadable() throws IOException {
+    try (Store store = Store.open(dir.resolve("lsm"), StoreOptions.small())) {
+      flipBit(writeTable(store, index(store, 0)));
+      Files.delete(writeTable(store, index(store, 1)));
+      TableScrub scrub = new TableScrub(store, 1, Duration.ofDays(7), 0);
+
+      assertThat(errorsOfFirstRound(scrub))
+          .hasSize(6)
+          .last()
+          .isInstanceOf(CorruptionException.class);
+      assertThatThrownBy(() -> scrub.step(HOUR + Duration.ofDays(7).toNanos()))
+          .isInstanceOf(NoSuchFileException.class);
+    }
+  }
+
+  private static List<IOException> errorsOfFirstRound(TableScrub scrub) {
+    List<IOException> errors = new ArrayList<>();
+    for (long now = HOUR; now < 2 * HOUR; now += SECOND) {
+      try {
+        scrub.step(now);
+      } catch (IOException e) {
+        errors.add(e);
+      }
+    }
+    return errors;
+  }
+
+  private static Index index(Store store, int position) {
+    return store.index(GroupRecords.ranges(1).ranges().get(position).index());
+  }
+
+  /** Writes the only table of an index, and reads it into the cache. */
+  private Path writeTable(Store store, Index index) throws IOException {
+    byte[] value = new byte[16_000];
+    new Random(1).nextBytes(value);
+    store.commitAndWait(new WriteBatch().put(index, KEY, value), Durability.SYNC);
+    store.checkpoint(Files.createTempDirectory(dir, "flushed"));
+    assertThat(store.get(index, KEY)).isPresent();
+    long number = store.verifyTable(List.of(index), Long.MAX_VALUE).orElseThrow();
+    return dir.resolve("lsm").resolve(TableFormat.fileName(number));
+  }
+
+  private static void flipBit(Path table) throws IOException {
+    byte[] bytes = Files.readAllBytes(table);
+    bytes[1000] ^= 1;
+    Files.write(table, bytes);
   }
 }
