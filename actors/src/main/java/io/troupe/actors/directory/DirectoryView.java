@@ -76,8 +76,7 @@ public record DirectoryView(
 
   /** Members that may still fail before most are away; negative where they are. */
   public long spare(OsdSet set) {
-    List<NodeId> members = set.keepers().members();
-    return members.stream().filter(this::isOnline).count() - (members.size() / 2 + 1);
+    return set.keepers().spare(this::isOnline);
   }
 
   /**

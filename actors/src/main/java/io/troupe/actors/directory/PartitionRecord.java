@@ -2,6 +2,7 @@ package io.troupe.actors.directory;
 
 import io.troupe.actors.id.NodeId;
 import java.util.List;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
@@ -37,6 +38,11 @@ public record PartitionRecord(int view, List<NodeId> members, List<NodeId> wante
   /** Whether those keep it who are wanted. */
   public boolean isSettled() {
     return members.containsAll(wanted) && wanted.containsAll(members);
+  }
+
+  /** How many more members may fail while a majority remains; negative if there is none. */
+  public long spare(Predicate<NodeId> isOnline) {
+    return members.stream().filter(isOnline).count() - (members.size() / 2 + 1);
   }
 
   /** Everybody who may keep it now or soon: whoever asks for its master has to ask all of them. */

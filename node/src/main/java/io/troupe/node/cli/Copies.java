@@ -3,6 +3,7 @@ package io.troupe.node.cli;
 import io.troupe.actors.directory.DirectoryView;
 import io.troupe.actors.directory.MemberStatus;
 import io.troupe.actors.directory.OsdSet;
+import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.PartitionStatus;
 import io.troupe.actors.directory.Role;
 import io.troupe.actors.directory.ServiceRecord;
@@ -215,13 +216,15 @@ final class Copies {
 
   /** Copies that one failure takes together. */
   Optional<String> crowded() {
-    long hosts = view.sets().stream().filter(s -> shares(s, ServiceRecord::host)).count();
+    long hosts =
+        view.sets().stream().filter(s -> shares(view, s.keepers(), ServiceRecord::host)).count();
     if (hosts > 0) {
       return Optional.of(
           "replicas share a host in %d of %d replica sets: start OSDs on other hosts"
               .formatted(hosts, view.sets().size()));
     }
-    long zones = view.sets().stream().filter(s -> shares(s, ServiceRecord::zone)).count();
+    long zones =
+        view.sets().stream().filter(s -> shares(view, s.keepers(), ServiceRecord::zone)).count();
     return zones == 0
         ? Optional.empty()
         : Optional.of(
@@ -229,9 +232,10 @@ final class Copies {
                 .formatted(zones, view.sets().size()));
   }
 
-  private boolean shares(OsdSet set, Function<ServiceRecord, String> place) {
+  static boolean shares(
+      DirectoryView view, PartitionRecord group, Function<ServiceRecord, String> place) {
     List<String> places =
-        set.keepers().wanted().stream()
+        group.wanted().stream()
             .flatMap(n -> view.service(n).stream())
             .map(s -> place.apply(s.record()))
             .filter(p -> !p.isEmpty())

@@ -5,11 +5,11 @@ import io.troupe.actors.directory.OsdSet;
 import io.troupe.actors.directory.PartitionRecord;
 import io.troupe.actors.directory.Protocol;
 import io.troupe.actors.directory.Role;
+import io.troupe.actors.directory.ServiceRecord;
 import io.troupe.actors.directory.VolumeRecord;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.Set;
 
 /** Describes which failures a volume survives, from where its replicas are. */
 final class FaultTolerance {
@@ -52,18 +52,9 @@ final class FaultTolerance {
             .filter(n -> !view.isOnline(n))
             .count();
     return (offline > 0 ? ", counting the " + offline + " already offline" : "")
-        + (groups.stream().anyMatch(g -> sharesAHost(g, view))
+        + (groups.stream().anyMatch(g -> Copies.shares(view, g, ServiceRecord::host))
             ? ", but some nodes share a host and can fail together"
             : "");
-  }
-
-  private static boolean sharesAHost(PartitionRecord group, DirectoryView view) {
-    List<String> hosts =
-        group.wanted().stream()
-            .flatMap(n -> view.service(n).stream())
-            .map(s -> s.record().host())
-            .toList();
-    return Set.copyOf(hosts).size() < hosts.size();
   }
 
   /** Users who ask for a second replica expect to survive the loss of one. */

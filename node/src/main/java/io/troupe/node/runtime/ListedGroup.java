@@ -69,6 +69,6 @@ public record ListedGroup(
 
   /** Whether a majority of its voters is online. */
   public boolean hasQuorum(DirectoryView view) {
-    return 2 * record.members().stream().filter(view::isOnline).count() > record.members().size();
+    return record.spare(view::isOnline) >= 0;
   }
 }

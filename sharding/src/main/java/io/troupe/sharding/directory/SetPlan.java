@@ -97,9 +97,10 @@ final class SetPlan {
             - known.stream().filter(s -> isFilling(s, there, full)).count();
     List<OsdSet> mostEndangeredFirst =
         known.stream()
-            .filter(s -> lost(s, gone, inVain).isPresent() && spare(s, there) >= 0)
+            .filter(
+                s -> lost(s, gone, inVain).isPresent() && s.keepers().spare(there::contains) >= 0)
             .sorted(
-                Comparator.comparingLong((OsdSet s) -> spare(s, there))
+                Comparator.comparingLong((OsdSet s) -> s.keepers().spare(there::contains))
                     .thenComparing(s -> s.keepers().members().size()))
             .toList();
     for (OsdSet set : mostEndangeredFirst) {
@@ -194,17 +195,11 @@ final class SetPlan {
     return services.stream().map(ServiceRecord::node).collect(Collectors.toSet());
   }
 
-  /** How many members may still be lost before a majority is; negative where it is already. */
-  private static long spare(OsdSet set, Set<NodeId> there) {
-    List<NodeId> members = set.keepers().members();
-    return members.stream().filter(there::contains).count() - (members.size() / 2 + 1);
-  }
-
   /** Whether members change just now, and get on: nobody is away or full whom that waits for. */
   private static boolean isFilling(OsdSet set, Set<NodeId> there, Set<NodeId> full) {
     PartitionRecord keepers = set.keepers();
     return !keepers.isSettled()
-        && spare(set, there) >= 0
+        && keepers.spare(there::contains) >= 0
         && keepers.wanted().stream()
             .allMatch(
                 n -> keepers.members().contains(n) || (there.contains(n) && !full.contains(n)));
