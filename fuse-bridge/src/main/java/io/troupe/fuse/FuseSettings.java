@@ -18,7 +18,7 @@ import java.util.Set;
  *
  * @param volume name of what is mounted; shows in the table of mounts
  * @param threads that read requests, at least 1
- * @param requests under way at once, more than {@code threads}
+ * @param requests in flight, not counting stalled ones; more than {@code threads}
  * @param keepCache keep a file's pages across opens while the file is unchanged
  * @param autoInvalidate drop pages of open files whose attributes show a change
  * @param readAheadBytes 0 leaves the kernel's default

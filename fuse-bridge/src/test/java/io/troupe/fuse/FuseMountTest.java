@@ -11,11 +11,13 @@ import io.troupe.fuse.mount.MountException;
 import io.troupe.fuse.mount.MountInfo;
 import io.troupe.fuse.mount.MountPoint;
 import io.troupe.gateway.fs.VolumeStatistics;
+import io.troupe.testkit.Eventually;
 import io.troupe.testkit.Prerequisite;
 import io.troupe.testkit.Requires;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
+import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
@@ -23,6 +25,9 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
@@ -30,6 +35,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -301,6 +307,49 @@ class FuseMountTest {
       assertThat(write.isDone()).isFalse();
       later.complete(Result.ok(9));
       write.get(10, TimeUnit.SECONDS);
+    }
+  }
+
+  @Test
+  void servesOtherFilesWhileMoreReadsThanSlotsAreStalled() throws Exception {
+    int stalled = 100;
+    try (FuseMount mount = FuseMount.mount(fs, directory, settings(""))) {
+      for (int i = 0; i < stalled; i++) {
+        Files.writeString(mount.directory().resolve("f" + i), "data" + i);
+      }
+      Files.writeString(mount.directory().resolve("healthy"), "other");
+    }
+    CompletableFuture<Void> osdReturns = new CompletableFuture<>();
+    AtomicInteger reads = new AtomicInteger();
+    Intercepted offline =
+        new Intercepted(
+            fs,
+            (m, a) ->
+                m.equals("read") && reads.incrementAndGet() <= stalled
+                    ? Optional.of(
+                        osdReturns.thenCompose(
+                            none -> fs.read((long) a[0], (long) a[1], (MemorySegment) a[2])))
+                    : Optional.empty());
+
+    try (FuseMount mount = FuseMount.mount(offline.fs(), directory, settings("threads = 2"))) {
+      List<Future<String>> readers = new ArrayList<>();
+      try {
+        for (int i = 0; i < stalled; i++) {
+          Path file = mount.directory().resolve("f" + i);
+          readers.add(executor.submit(() -> Files.readString(file)));
+        }
+        Eventually.holds("all reads arrive", Duration.ofSeconds(20), () -> reads.get() == stalled);
+
+        assertThat(directory.toFile().list()).hasSize(stalled + 1);
+        assertThat(directory.resolve("healthy")).hasContent("other");
+        assertThat(Files.writeString(directory.resolve("new"), "x")).hasContent("x");
+        assertThat(readers).noneMatch(Future::isDone);
+      } finally {
+        osdReturns.complete(null);
+      }
+      for (int i = 0; i < stalled; i++) {
+        assertThat(readers.get(i).get()).isEqualTo("data" + i);
+      }
     }
   }
 

@@ -19,6 +19,8 @@ public final class Pages {
 
   private static final int SC_PAGESIZE = 30;
 
+  private static final int MADV_DONTNEED = 4;
+
   private static final int PROT_NONE = 0;
   private static final int PROT_READ_WRITE = 3;
   private static final int MAP_PRIVATE_ANONYMOUS_NORESERVE = 0x02 | 0x20 | 0x4000;
@@ -33,6 +35,8 @@ public final class Pages {
 
   private static final MethodHandle MPROTECT =
       Symbols.plain("mprotect", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT));
+  private static final MethodHandle MADVISE =
+      Symbols.plain("madvise", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT));
   private static final MethodHandle SYSCONF =
       Symbols.plain("sysconf", FunctionDescriptor.of(JAVA_LONG, JAVA_INT));
 
@@ -71,6 +75,15 @@ public final class Pages {
       return MemorySegment.ofAddress(address).reinterpret(bytes, arena, Pages::unmap);
     } catch (OutOfMemoryError e) {
       throw e;
+    } catch (Throwable t) {
+      throw Symbols.unexpected(t);
+    }
+  }
+
+  /** Frees the pages of a whole {@linkplain #map mapping}, unless they are locked in memory. */
+  public static void discard(MemorySegment mapping) {
+    try {
+      int unused = (int) MADVISE.invokeExact(mapping.address(), mapping.byteSize(), MADV_DONTNEED);
     } catch (Throwable t) {
       throw Symbols.unexpected(t);
     }

@@ -18,9 +18,12 @@ final class Init implements Operation {
   /** Linux 5.4; everything before it lacks layouts that we rely on. */
   private static final int OLDEST_MINOR = 31;
 
-  // Asynchronous requests (read-ahead, direct I/O). The kernel's own default is 12, too few to keep
-  // 1 MiB reads of several OSDs under way.
-  private static final int MAX_BACKGROUND = 64;
+  // Asynchronous requests (read-ahead, direct I/O). At this limit the kernel holds back the reads
+  // of all files, so it has to exceed what waits for an offline OSD. It is half of the request
+  // pool's reserve, which leaves buffers for other operations.
+  private static final int MAX_BACKGROUND = 512;
+
+  // From here on the kernel skips read-ahead that no program waits for.
   private static final int CONGESTION = 48;
 
   // PARALLEL_DIROPS doubles parallel lookups in one directory; without HANDLE_KILLPRIV_V2 every

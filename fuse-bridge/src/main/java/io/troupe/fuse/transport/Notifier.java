@@ -29,7 +29,7 @@ import java.util.function.ObjLongConsumer;
  * answered that have them locked: those are told by threads of their own. Thread-safe.
  */
 public final class Notifier {
-  /** One may wait for each request that is under way; beyond so many they take turns. */
+  /** Each can wait for a request in flight; further notifications take turns. */
   private static final int THREADS = 128;
 
   /** FUSE_NOTIFY_RESEND */

@@ -328,11 +328,25 @@ public final class Request {
     return r == 0;
   }
 
+  // ---- the pool's side
+
+  /** Whether it arrived at or before that time, and still waits for the file system. */
+  boolean isPendingSince(long nanos) {
+    return phase.get() == READER_LEFT && receivedNanos - nanos <= 0;
+  }
+
+  /** Returns the pages to the kernel until the next use. */
+  void releaseMemory() {
+    Pages.discard(memory);
+    isResident = false;
+  }
+
   // ---- the reader's side
 
   /** Waits for a request; false at the end of the channel. */
   boolean receive(Channel from) throws IOException {
     channel = from;
+    phase.setRelease(WITH_READER);
     if (!isResident) {
       // A reader that is being killed can still dequeue a request, but cannot take a page fault.
       // The kernel would fail that request with EIO, instead of keeping it for the next process.
@@ -355,7 +369,6 @@ public final class Request {
     whenReplied = Request::nothing;
     replied = false;
     handedOver = false;
-    phase.setPlain(WITH_READER);
     return true;
   }
 

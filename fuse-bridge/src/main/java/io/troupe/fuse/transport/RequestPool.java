@@ -2,43 +2,92 @@ package io.troupe.fuse.transport;
 
 import io.troupe.fuse.libc.Pages;
 import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
 import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
 
 /**
- * The bounded number of requests that can be under way. The one given back last is taken first: its
- * memory is in the cache, and memory that no burst ever needed is never touched.
+ * The buffers of the requests in flight. The one given back last is taken first: its memory is in
+ * the cache, and memory that no burst ever needed is never touched.
+ *
+ * <p>The kernel has one queue for all files, so a request can be reached only by reading all that
+ * precede it. Stalled requests, such as those for an offline OSD, therefore do not count towards
+ * the limit: the pool replaces their buffers from a bounded reserve, and releases that memory when
+ * they are answered.
  */
 public final class RequestPool implements AutoCloseable {
-  private final Arena arena = Arena.ofShared();
-  private final Request[] free;
-  private final SlowRequestLog slowRequests = new SlowRequestLog();
-  private int count;
+  /** Far above normal latency, so that a cluster that is merely busy still slows its callers. */
+  private static final Duration STALLED_AFTER = Duration.ofSeconds(1);
 
-  public RequestPool(int requests) {
-    free = new Request[requests];
-    MemorySegment memory = Pages.map((long) requests * Request.MEMORY_BYTES, arena);
-    for (int i = 0; i < requests; i++) {
-      free[i] =
-          new Request(this, memory.asSlice((long) i * Request.MEMORY_BYTES, Request.MEMORY_BYTES));
+  private static final long STALL_CHECK_MILLIS = 100;
+
+  /** A small heap indicates a small machine, so the reserve is no larger than the heap. */
+  private static final int RESERVE =
+      (int) Math.min(1024, Runtime.getRuntime().maxMemory() / Request.MAX_PAYLOAD_BYTES);
+
+  private final Arena arena = Arena.ofShared();
+  private final SlowRequestLog slowRequests = new SlowRequestLog();
+  private final int limit;
+  private final long stalledAfterNanos;
+
+  /** The buffers that are free or taken. */
+  private final List<Request> active = new ArrayList<>();
+
+  private final Deque<Request> free = new ArrayDeque<>();
+
+  /** The other buffers, which occupy only address space. */
+  private final Deque<Request> reserve = new ArrayDeque<>();
+
+  public RequestPool(int limit) {
+    this(limit, RESERVE, STALLED_AFTER);
+  }
+
+  RequestPool(int limit, int reserved, Duration stalledAfter) {
+    this.limit = limit;
+    this.stalledAfterNanos = stalledAfter.toNanos();
+    for (int i = 0; i < limit + reserved; i++) {
+      (i < limit ? free : reserve).push(new Request(this, Pages.map(Request.MEMORY_BYTES, arena)));
     }
-    count = requests;
+    active.addAll(free);
   }
 
   SlowRequestLog slowRequests() {
     return slowRequests;
   }
 
-  /** Takes one, waits while there is none. Waiting ends since every request does. */
+  /** Takes a buffer. At the limit, waits until a request is answered or stalls. */
   synchronized Request take() throws InterruptedException {
-    while (count == 0) {
-      wait();
+    while (free.isEmpty()) {
+      if (!reserve.isEmpty() && active.size() - countStalled() < limit) {
+        active.add(reserve.pop());
+        return active.getLast();
+      }
+      wait(STALL_CHECK_MILLIS);
     }
-    return free[--count];
+    return free.pop();
+  }
+
+  private int countStalled() {
+    long threshold = slowRequests.now() - stalledAfterNanos;
+    int stalled = 0;
+    for (Request request : active) {
+      if (request.isPendingSince(threshold)) {
+        stalled++;
+      }
+    }
+    return stalled;
   }
 
   synchronized void give(Request request) {
-    free[count++] = request;
+    if (free.size() < limit) {
+      free.push(request);
+    } else {
+      active.remove(request);
+      request.releaseMemory();
+      reserve.push(request);
+    }
     // Readers and whoever waits for all of them wait for the same thing: one more.
     notifyAll();
   }
@@ -51,7 +100,7 @@ public final class RequestPool implements AutoCloseable {
   /** The same, except for that many: each running reader holds one. */
   public synchronized boolean awaitAllBut(int taken, Duration limit) throws InterruptedException {
     long deadline = System.nanoTime() + limit.toNanos();
-    while (count + taken < free.length) {
+    while (free.size() + taken < active.size()) {
       long left = deadline - System.nanoTime();
       if (left <= 0) {
         return false;
@@ -65,8 +114,8 @@ public final class RequestPool implements AutoCloseable {
   @Override
   public void close() {
     synchronized (this) {
-      if (count < free.length) {
-        throw new IllegalStateException(free.length - count + " requests are under way");
+      if (free.size() < active.size()) {
+        throw new IllegalStateException(active.size() - free.size() + " requests are under way");
       }
     }
     arena.close();
