@@ -9,6 +9,7 @@ import java.lang.foreign.MemorySegment;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -237,14 +238,19 @@ public final class KeptMemory {
     }
   }
 
+  /** The first write that fits; an earlier one may be waiting for an offline OSD. */
   private synchronized @Nullable Waiting next() {
-    while (!waiting.isEmpty() && waiting.element().claimed().get()) {
-      waiting.remove();
+    for (Iterator<Waiting> all = waiting.iterator(); all.hasNext(); ) {
+      Waiting w = all.next();
+      if (w.claimed().get()) {
+        all.remove();
+      } else if (hasRoom(w.of(), w.bytes())) {
+        all.remove();
+        return w;
+      }
     }
     isWaitedFor = !waiting.isEmpty();
-    return isWaitedFor && hasRoom(waiting.element().of(), waiting.element().bytes())
-        ? waiting.remove()
-        : null;
+    return null;
   }
 
   /** Nobody waits any more: there may be no timer soon. */

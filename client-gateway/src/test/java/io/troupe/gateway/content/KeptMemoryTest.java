@@ -51,13 +51,13 @@ final class KeptMemoryTest {
     memory.whenRoom(file, PART, () -> written.add(name));
   }
 
-  private void keep(int parts) {
+  private void keep(KeptWrites of, int parts) {
     for (int i = 0; i < parts; i++) {
       FileId id = new FileId(new VolumeId(new UUID(0, 1)), 2);
       ObjectRequest request = new ObjectRequest(ObjectRequest.Kind.WRITE, id, i, 0, PART, 0, 1);
       KeptMemory.Copy copy =
           memory.copy(Optional.empty(), MemorySegment.ofArray(new byte[PART])).orElseThrow();
-      assertThat(file.add(OSD, request, copy, ATTEMPT, new Transfer(PART, 7, 0, 1 + i))).isTrue();
+      assertThat(of.add(OSD, request, copy, ATTEMPT, new Transfer(PART, 7, 0, 1 + i))).isTrue();
     }
   }
 
@@ -69,7 +69,7 @@ final class KeptMemoryTest {
 
   @Test
   void whoFindsItFullWaitsUntilASyncHasMadeRoom() {
-    keep(4);
+    keep(file, 4);
     write("one");
     write("another");
     assertThat(written).isEmpty();
@@ -86,7 +86,7 @@ final class KeptMemoryTest {
 
   @Test
   void whereNobodyMakesRoomOneWaitsInVainAndNoneAfterHim() {
-    keep(4);
+    keep(file, 4);
     write("one");
     run(later);
     write("another");
@@ -96,15 +96,30 @@ final class KeptMemoryTest {
 
   @Test
   void aFileWithLittleInItNeedNotWaitForOthers() {
-    keep(4);
+    keep(file, 4);
     memory.whenRoom(new KeptWrites(), PART, () -> written.add("other"));
 
     assertThat(written).containsExactly("other");
   }
 
   @Test
+  void aWriteThatFitsOvertakesOneWhoseOsdIsOffline() {
+    KeptWrites healthy = new KeptWrites();
+    keep(file, 4);
+    keep(healthy, 1);
+    write("offline");
+    memory.whenRoom(healthy, PART, () -> written.add("healthy"));
+    assertThat(written).isEmpty();
+
+    healthy.synced(OSD, healthy.last(), 7);
+    run(soon);
+
+    assertThat(written).containsExactly("healthy");
+  }
+
+  @Test
   void whenItIsClosedNobodyWaitsAndNoTimerIsNeeded() {
-    keep(4);
+    keep(file, 4);
     write("one");
 
     memory.close();
