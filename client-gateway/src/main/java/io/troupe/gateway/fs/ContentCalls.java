@@ -47,6 +47,9 @@ record ContentCalls(
    */
   private static final long MAX_TRANSFER_BYTES = 64L << 20;
 
+  /** With more open files, a rename looks up its own file instead of checking all of them. */
+  private static final int MAX_SCANNED_FILES = 1024;
+
   private static <T> CompletionStage<Result<T>> badHandle(long handle) {
     return CompletableFuture.completedFuture(Handles.none(handle));
   }
@@ -232,6 +235,9 @@ record ContentCalls(
    * @param orOpen not only what closes have left behind
    */
   boolean mayHaveUnsynced(boolean orOpen) {
+    if (files.all().size() > MAX_SCANNED_FILES) {
+      return true;
+    }
     // In this order, because a loss moves from a flush to its file, and from there to the volume.
     return files.all().stream().anyMatch(o -> (orOpen && !o.isClean()) || o.hasUnreportedLoss())
         || flush.hasLeft();
