@@ -18,7 +18,6 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.apache.pekko.actor.typed.ActorRef;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -257,12 +256,12 @@ public final class OpensAtMrc {
 
   private void ask(PartitionId partition) {
     Guarded.ask(() -> poll(partition))
-        .whenComplete(
-            (result, failure) -> {
+        .thenAccept(
+            result -> {
               Optional<PartitionOpens.Closing> closes;
               boolean begunAnew = false;
               synchronized (this) {
-                if (failure == null && result instanceof Result.Ok<Incarnation>(Incarnation now)) {
+                if (result instanceof Result.Ok<Incarnation>(Incarnation now)) {
                   begunAnew = of(partition).answered(now);
                 } else {
                   of(partition).unanswered();
@@ -294,9 +293,9 @@ public final class OpensAtMrc {
             r ->
                 new VolumeCommand.Reopen(
                     page.incarnation(), page.round(), session, page.files(), r, epoch));
-    s.whenComplete(
-        (result, failure) -> {
-          if (failure == null && result instanceof Result.Ok<Done>) {
+    s.thenAccept(
+        result -> {
+          if (result instanceof Result.Ok<Done>) {
             LOG.debug("partition={} event=told files={}", partition, page.files().size());
             Optional<PartitionOpens.Closing> closes;
             synchronized (this) {
@@ -312,7 +311,7 @@ public final class OpensAtMrc {
 
   /** The next tick tries again. */
   private synchronized void notTold(
-      PartitionId partition, PartitionOpens.Page page, @Nullable Result<Done> result) {
+      PartitionId partition, PartitionOpens.Page page, Result<Done> result) {
     if (result instanceof Result.Failed<Done> f && f.errno() == Errno.ESTALE) {
       of(partition).stale(page);
     } else {
@@ -332,11 +331,11 @@ public final class OpensAtMrc {
             r ->
                 new VolumeCommand.CloseFiles(
                     closes.incarnation(), closes.number(), closes.inodes(), session, r));
-    s.whenComplete(
-        (result, failure) -> {
+    s.thenAccept(
+        result -> {
           Optional<PartitionOpens.Closing> next = Optional.empty();
           synchronized (this) {
-            if (failure == null && result instanceof Result.Ok<Done>) {
+            if (result instanceof Result.Ok<Done>) {
               next = of(partition).closed(closes);
             } else if (result instanceof Result.Failed<Done> f && f.errno() == Errno.ESTALE) {
               of(partition).staleCloses(closes);
