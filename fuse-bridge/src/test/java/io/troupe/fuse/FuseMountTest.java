@@ -313,9 +313,10 @@ class FuseMountTest {
   @Test
   void servesOtherFilesWhileMoreReadsThanSlotsAreStalled() throws Exception {
     int stalled = 100;
+    String data = "x".repeat(300_000); // tiny files do not fill the kernel's background slots
     try (FuseMount mount = FuseMount.mount(fs, directory, settings(""))) {
       for (int i = 0; i < stalled; i++) {
-        Files.writeString(mount.directory().resolve("f" + i), "data" + i);
+        Files.writeString(mount.directory().resolve("f" + i), data + i);
       }
       Files.writeString(mount.directory().resolve("healthy"), "other");
     }
@@ -325,7 +326,7 @@ class FuseMountTest {
         new Intercepted(
             fs,
             (m, a) ->
-                m.equals("read") && reads.incrementAndGet() <= stalled
+                m.equals("read") && (long) a[1] == 0 && reads.incrementAndGet() <= stalled
                     ? Optional.of(
                         osdReturns.thenCompose(
                             none -> fs.read((long) a[0], (long) a[1], (MemorySegment) a[2])))
@@ -348,7 +349,7 @@ class FuseMountTest {
         osdReturns.complete(null);
       }
       for (int i = 0; i < stalled; i++) {
-        assertThat(readers.get(i).get()).isEqualTo("data" + i);
+        assertThat(readers.get(i).get()).isEqualTo(data + i);
       }
     }
   }
