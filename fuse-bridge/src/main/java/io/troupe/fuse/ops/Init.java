@@ -6,6 +6,7 @@ import io.troupe.fuse.protocol.InitFlags;
 import io.troupe.fuse.protocol.InitIn;
 import io.troupe.fuse.protocol.InitOut;
 import io.troupe.fuse.transport.Request;
+import io.troupe.fuse.transport.RequestPool;
 import java.util.Optional;
 
 /** INIT: the first request of a mount; kernel and server agree on version, flags and sizes. */
@@ -21,7 +22,7 @@ final class Init implements Operation {
   // Asynchronous requests (read-ahead, direct I/O). At this limit the kernel holds back the reads
   // of all files, so it has to exceed what waits for an offline OSD. It is half of the request
   // pool's reserve, which leaves buffers for other operations.
-  private static final int MAX_BACKGROUND = 512;
+  private static final int MAX_BACKGROUND = Math.max(64, RequestPool.RESERVE / 2);
 
   // From here on the kernel skips read-ahead that no program waits for.
   private static final int CONGESTION = 48;

@@ -24,7 +24,7 @@ public final class RequestPool implements AutoCloseable {
   private static final long STALL_CHECK_MILLIS = 100;
 
   /** A small heap indicates a small machine, so the reserve is no larger than the heap. */
-  private static final int RESERVE =
+  public static final int RESERVE =
       (int) Math.min(1024, Runtime.getRuntime().maxMemory() / Request.MAX_PAYLOAD_BYTES);
 
   private final Arena arena = Arena.ofShared();
@@ -81,7 +81,7 @@ public final class RequestPool implements AutoCloseable {
   }
 
   synchronized void give(Request request) {
-    if (free.size() < limit) {
+    if (active.size() <= limit || active.size() - countStalled() <= limit) {
       free.push(request);
     } else {
       active.remove(request);

@@ -51,4 +51,17 @@ final class RequestPoolTest {
       assertThat(stalled).filteredOn(r -> r.memory().get(ValueLayout.JAVA_BYTE, 0) == 0).hasSize(2);
     }
   }
+
+  @Test
+  void theLimitAppliesAgainAfterAStallWhileTheLoadContinues() throws Exception {
+    try (RequestPool pool = new RequestPool(1, 2, Duration.ZERO)) {
+      startRequest(pool);
+      Request replacement = pool.take();
+
+      answer.complete(Result.ok(0));
+
+      assertTakeWaits(pool);
+      pool.give(replacement);
+    }
+  }
 }
